@@ -215,7 +215,7 @@ final class BrokerConfigKeys {
             "raft.segmentSize",
             ConfigValueType.bytes(MIB, 2 * GIB - MIB),
             DEFAULT_STORAGE_CONFIG.segmentBytes(),
-            "Size of a log segment file; at most an eighth of raft.maxBytes. Disk space is freed one"
+            "Size of a log segment file; at most 1/32 of raft.maxBytes. Disk space is freed one"
                     + " segment at a time");
     static final ConfigKey<Long> RAFT_MAX_BYTES = ConfigKey.of(
             "raft.maxBytes",
@@ -485,6 +485,6 @@ final class BrokerConfigKeys {
 
     /** Caps the segment size at an eighth of the maximum log size, because only whole segments can be freed. */
     static long segmentBytes(long wanted, long logBytesMax) {
-        return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 8));
+        return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 32));
     }
 }

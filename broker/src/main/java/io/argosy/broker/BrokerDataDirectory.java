@@ -5,6 +5,7 @@ import static io.argosy.broker.leader.retention.LogCapacity.fromFreeDiskSpace;
 import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.retention.LogSizeLimit;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.protocol.admin.ReplicaStopReasonExchange;
 import io.argosy.broker.restore.RestoreFile;
 import io.argosy.broker.state.store.RocksStateStore;
@@ -69,6 +70,15 @@ final class BrokerDataDirectory {
     static RestoreFile restoreFile(BrokerConfig config, Disk disk) {
         try {
             return RestoreFile.open(disk, config.dataDir());
+        } catch (IOException e) {
+            throw new ServerStartException(
+                    ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
+        }
+    }
+
+    static HistoryDirectory openHistory(BrokerConfig config, Disk disk) {
+        try {
+            return HistoryDirectory.open(disk, config.dataDir());
         } catch (IOException e) {
             throw new ServerStartException(
                     ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);

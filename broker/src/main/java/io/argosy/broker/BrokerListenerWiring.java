@@ -226,7 +226,7 @@ final class BrokerListenerWiring {
                         messageSearchWiring,
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.messageLog, state.topics(), state.savedMessages()),
+                        new QueueReader(replica.messageLog, state.topics(), state.queues()),
                         new DeliveredMessageEncoder(config.group()),
                         replica.clientLimits.responseBudget(),
                         replica.quotas,

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -70,6 +71,12 @@ final class LateBoundRaftNodeProxy implements RaftNode {
     @Override
     public void scrub(long bytesPerSecond) {
         requireStartedNode().scrub(bytesPerSecond);
+    }
+
+    @Override
+    public CompletableFuture<Optional<ByteBuffer>> readPeerFile(
+            ReplicaId peer, String name, long position, int length) {
+        return requireStartedNode().readPeerFile(peer, name, position, length);
     }
 
     @Override

@@ -45,7 +45,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                 new MessageSearch.SearchSources(
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.messageLog, state.topics(), state.savedMessages()),
+                        new QueueReader(replica.messageLog, state.topics(), state.queues()),
                         state.pending()),
                 context.nanoClock);
         explainer = new MessageHistoryExplainer(

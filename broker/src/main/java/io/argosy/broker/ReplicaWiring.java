@@ -95,7 +95,7 @@ final class ReplicaWiring {
         ReplicaRestore.registerLagMetric(serverMetrics, () -> 0);
         readiness.close("starting: opening the data directory and recovering the log");
         directory = new BrokerDataDirectory(context, metrics.meteredDisk(disk), stopReasonExchange, lifecycle);
-        state = ReplicatedState.of(directory.state);
+        state = ReplicatedState.of(directory.state, BrokerDataDirectory.openHistory(config, disk));
         lifecycle.onStop("state flush", () -> flushUnlessClosed(state));
         // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
         // before the store so that it serves /livez during recovery.

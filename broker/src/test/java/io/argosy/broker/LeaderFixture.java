@@ -253,7 +253,7 @@ public final class LeaderFixture {
 
     /** Everything that can be read from the queue. */
     public List<StoredMessage> messages(int topicId, int queueId) {
-        QueueReader reader = new QueueReader(messageLog, topics, state.savedMessages());
+        QueueReader reader = new QueueReader(messageLog, topics, state.queues());
         return reader.read(topicId, queueId, queues.locate(topicId, queueId, 0, Integer.MAX_VALUE), Long.MAX_VALUE)
                 .join();
     }

@@ -5,6 +5,8 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -278,6 +280,12 @@ public final class SingleNodeRaft implements RaftNode {
 
     @Override
     public void scrub(long bytesPerSecond) {}
+
+    @Override
+    public CompletableFuture<Optional<ByteBuffer>> readPeerFile(
+            ReplicaId peer, String name, long position, int length) {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
 
     @Override
     public ScrubStatus scrubStatus() {

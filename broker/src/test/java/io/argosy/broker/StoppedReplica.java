@@ -147,7 +147,7 @@ final class StoppedReplica implements AutoCloseable {
         }
         List<String> lines = new ArrayList<>();
         QueueReader reader = new QueueReader(
-                new MessageLog(() -> new StoredLog(store.log())), replicated.topics(), replicated.savedMessages());
+                new MessageLog(() -> new StoredLog(store.log())), replicated.topics(), replicated.queues());
         for (TopicView topic : replicated.topics().all()) {
             lines.add("topic " + topic.name() + " id " + topic.topicId() + " queues " + topic.queueCount()
                     + " retention " + topic.retention());

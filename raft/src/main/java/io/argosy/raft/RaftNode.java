@@ -59,6 +59,14 @@ public interface RaftNode extends AutoCloseable {
     /** Returns the reader of committed entries, for delivery, replay and tools. */
     LogReader log();
 
+    /**
+     * Reads a part of one of a peer's {@link SharedFiles}. A length of 0 only tests whether the peer has the file.
+     *
+     * @param length at most 1 MiB
+     * @return a future that is empty if the peer has no intact copy, and fails if the peer cannot be reached
+     */
+    CompletableFuture<Optional<ByteBuffer>> readPeerFile(ReplicaId peer, String name, long position, int length);
+
     /** Allows the log to delete entries up to and including the index. Only whole segments are deleted. */
     void trim(long upToIndex);
 

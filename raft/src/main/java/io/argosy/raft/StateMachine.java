@@ -69,6 +69,11 @@ public interface StateMachine {
         return Long.MAX_VALUE;
     }
 
+    /** Returns the files that the state refers to. The result must not change. May be called from any thread. */
+    default SharedFiles sharedFiles() {
+        return SharedFiles.NONE;
+    }
+
     /** Returns the approximate size of the durable state's files. May be called from any thread. */
     default long sizeOnDiskBytes() {
         return 0;

@@ -52,6 +52,7 @@ import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.TopicBacklogs;
+import io.argosy.broker.leader.retention.TopicTruncator;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.TransactionCheckSource;
@@ -210,7 +211,7 @@ public final class LeaderWiring {
                         new QueueReader(
                                 dependencies.log,
                                 state.topics(),
-                                state.savedMessages(),
+                                state.queues(),
                                 Math.max(QueueReader.RECORD_CACHE_BYTES_MIN, dependencies.memory.cacheBytes())),
                         dependencies.executors.newEventLoop("consume")));
         remotingGroupCoordinator = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
@@ -602,6 +603,10 @@ public final class LeaderWiring {
     /** Returns the gate that every send passes. */
     public ReserveGate gate() {
         return gate;
+    }
+
+    public TopicTruncator truncator() {
+        return new TopicTruncator(proposer, dependencies.clock);
     }
 
     public LogRetention retention() {

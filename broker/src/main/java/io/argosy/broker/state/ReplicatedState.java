@@ -1,5 +1,6 @@
 package io.argosy.broker.state;
 
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.directory.DirectoryTable;
@@ -8,6 +9,8 @@ import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerMetadataTable;
 import io.argosy.broker.state.group.DeletionCounts;
+import io.argosy.broker.state.history.HistoryTable;
+import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
@@ -41,17 +44,28 @@ public record ReplicatedState(
         AuditLog auditLog,
         ConsumerMetadataTable consumers,
         BackupTable backup,
-        RestoreApplier restores) {
+        RestoreApplier restores,
+        LocalHistory localHistory) {
 
     public SavedMessageTable savedMessages() {
         return queues.savedMessages();
     }
 
-    /** Creates all appliers and loads their persisted state from the store. */
+    public HistoryTable history() {
+        return queues.history();
+    }
+
+    /** Creates a state whose messages in history files cannot be read. */
     public static ReplicatedState of(StateStore store) {
+        return of(store, HistoryDirectory.empty());
+    }
+
+    /** Creates all appliers and loads their persisted state from the store. */
+    public static ReplicatedState of(StateStore store, HistoryDirectory historyDirectory) {
         FeatureLevel features = new FeatureLevel(store);
         TopicTable topics = new TopicTable(store);
-        QueueIndex queues = new QueueIndex(store, topics);
+        QueueIndex queues = new QueueIndex(store, topics, historyDirectory);
+        LocalHistory localHistory = new LocalHistory(queues.history(), historyDirectory);
         PendingMessageTable pendingTable = new PendingMessageTable(store, features);
         queues.setTrimLimiter(pendingTable::maxTrimIndex);
         PublishApplier publishApplier = new PublishApplier(store, topics, queues, pendingTable, features);
@@ -85,6 +99,7 @@ public record ReplicatedState(
                 List.of(
                         features,
                         topics,
+                        queues.history(),
                         queues,
                         publishApplier,
                         compact,
@@ -97,7 +112,8 @@ public record ReplicatedState(
                         changes,
                         consumers,
                         backup,
-                        restores));
+                        restores),
+                localHistory);
         return new ReplicatedState(
                 machine,
                 features,
@@ -113,6 +129,7 @@ public record ReplicatedState(
                 changes,
                 consumers,
                 backup,
-                restores);
+                restores,
+                localHistory);
     }
 }

@@ -1,9 +1,11 @@
 package io.argosy.raft.node;
 
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftStatus.CatchUpProgress;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.SharedFiles;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.ReplicaStore;
@@ -40,6 +42,7 @@ final class BulkTransferWorker implements SteppedWorker {
     private final LongSupplier nanoClock;
     private final WakeupSignal wake;
     private final PeerLogServer logServer;
+    private final SharedFiles sharedFiles;
     private final PeerSnapshotServer snapshotServer;
     private final SnapshotFetcher fetch;
     private final MissingLogFetcher logFetch;
@@ -68,6 +71,7 @@ final class BulkTransferWorker implements SteppedWorker {
         this.nanoClock = nanoClock;
         this.wake = wake;
         this.logServer = logServer;
+        this.sharedFiles = stateMachine.sharedFiles();
         this.snapshotServer = new PeerSnapshotServer(stateMachine, store);
         TransportFetchClient calls = new TransportFetchClient();
         ByteRateLimiter rateLimiter = new ByteRateLimiter(bytesPerSecond);
@@ -204,6 +208,14 @@ final class BulkTransferWorker implements SteppedWorker {
         }
         if (request instanceof BulkTransferMessages.ReadLog read) {
             return logServer.read(read);
+        }
+        if (request instanceof BulkTransferMessages.ReadFile read) {
+            return sharedFiles
+                    .readForPeer(read.name(), read.offset(), read.bytes())
+                    .<BulkTransferMessages.Response>map(
+                            bytes -> new BulkTransferMessages.SnapshotChunk(bytes, LogEntry.crcOf(bytes)))
+                    .orElseGet(() ->
+                            new BulkTransferMessages.Rejected(BulkTransferMessages.Reason.GONE, "no intact copy"));
         }
         throw new AssertionError(from + " asked " + request);
     }

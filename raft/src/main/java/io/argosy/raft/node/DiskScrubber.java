@@ -67,6 +67,7 @@ final class DiskScrubber {
     /** The problem of each corrupt state machine file, by file name. */
     private final Map<String, String> corruptStateFiles = new TreeMap<>();
 
+    private List<String> corruptSharedFiles = List.of();
     private volatile ScrubStatus status = ScrubStatus.NONE;
 
     private enum Phase {
@@ -135,6 +136,7 @@ final class DiskScrubber {
 
     /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
+        countCorruptSharedFiles();
         if (phase == Phase.IDLE) {
             if (updateCorruptionCounts()) {
                 onCorruption.run(); // Report corruption that an ordinary log read has found.
@@ -199,6 +201,7 @@ final class DiskScrubber {
         }
         StateMachine.CheckedFile file = next.get();
         lastVerifiedStateFile = file.name();
+        countCorruptSharedFiles();
         rateLimiter.consume(file.sizeBytes(), nowNanos);
         doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
         Optional<String> problem = file.problem();
@@ -261,6 +264,18 @@ final class DiskScrubber {
         return more > 0;
     }
 
+    /** The application finds and repairs these files itself. */
+    private void countCorruptSharedFiles() {
+        List<String> before = corruptSharedFiles;
+        List<String> now = stateMachine.sharedFiles().corruptFiles();
+        if (!now.equals(before)) {
+            corruptCount += now.stream().filter(name -> !before.contains(name)).count();
+            repairedCount += before.stream().filter(name -> !now.contains(name)).count();
+            corruptSharedFiles = now;
+            publishStatus();
+        }
+    }
+
     private static boolean overlaps(List<CorruptRange> list, CorruptRange range) {
         return list.stream().anyMatch(d -> d.toIndex() >= range.fromIndex() && d.fromIndex() <= range.toIndex());
     }
@@ -273,6 +288,9 @@ final class DiskScrubber {
                 .forEach(open::add);
         segmentsWithCorruptMetadataCopy.forEach(
                 file -> open.add(file + ": a spare copy of its header or of an end mark"));
+        corruptSharedFiles.stream()
+                .limit(REPORTED_ISSUES_MAX)
+                .forEach(name -> open.add(name + ": waiting for an intact copy"));
         corruptStateFiles.forEach((name, problem) -> open.add(name + ": " + problem));
         status = new ScrubStatus(
                 phase != Phase.IDLE, completedPasses, doneBytes, totalBytes, corruptCount, repairedCount, open);

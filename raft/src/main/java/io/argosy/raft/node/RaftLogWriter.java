@@ -3,6 +3,7 @@ package io.argosy.raft.node;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.SharedFiles;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.core.RaftOutput.OutboundMessage;
@@ -81,6 +82,7 @@ final class RaftLogWriter implements SteppedWorker {
 
     private final AtomicLong queuedBytes = new AtomicLong();
     private volatile long logSizeLimitBytes;
+    private volatile SharedFiles sharedFiles = SharedFiles.NONE;
     private final long diskHeadroomBytes;
     private final long slowThresholdNanos;
 
@@ -186,6 +188,10 @@ final class RaftLogWriter implements SteppedWorker {
      */
     void setLogSizeLimit(long logBytesMax) {
         logSizeLimitBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
+    }
+
+    void setSharedFiles(SharedFiles files) {
+        sharedFiles = files;
     }
 
     /** Sets whether entries are acknowledged before they are fsynced, from the next batch of writes on. */
@@ -599,6 +605,7 @@ final class RaftLogWriter implements SteppedWorker {
         if (free - diskHeadroomBytes < DISK_HEADROOM_BYTES_MAX && raftLog.deleteSpareSegments()) {
             free = disk.usableBytes(config.dataDir());
         }
+        raftLog.limitSpareSegments(logSizeLimitBytes - logBytes - sharedFiles.sizeBytes());
         long writable = Math.min(logSizeLimitBytes - logBytes, free - diskHeadroomBytes);
         writableBytes.set(writable);
         extraBytesForCleanupCommands = Math.min(

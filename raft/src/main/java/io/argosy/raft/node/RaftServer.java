@@ -10,6 +10,7 @@ import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.transport.BulkTransferMessages;
 import io.argosy.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -208,6 +209,16 @@ public final class RaftServer implements RaftNode {
     @Override
     public void scrub(long bytesPerSecond) {
         replica.bulkTransferWorker().scrub(bytesPerSecond);
+    }
+
+    @Override
+    public CompletableFuture<Optional<ByteBuffer>> readPeerFile(
+            ReplicaId peer, String name, long position, int length) {
+        return transport
+                .sendBulkRequest(peer, new BulkTransferMessages.ReadFile(name, position, length))
+                .thenApply(response -> response instanceof BulkTransferMessages.SnapshotChunk chunk
+                        ? Optional.of(chunk.bytes())
+                        : Optional.empty());
     }
 
     @Override

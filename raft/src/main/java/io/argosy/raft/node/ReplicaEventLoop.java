@@ -255,6 +255,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 new LogApplier(stateMachine, durablyApplied, tailCache, raftLog, this::onCorruption, lanes.applier());
         this.writer = new RaftLogWriter(
                 config, disk, store, transport, environment.nanoClock(), new WriterCallbacks(), lanes.writer());
+        writer.setSharedFiles(stateMachine.sharedFiles());
         membership.ifPresent(this::applyFlushMode);
         if (restored.hardState().highestLogEnd().isUnknown()) {
             log.warn(
@@ -310,6 +311,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         long completeFrom = raftLog.firstIndex();
         for (RaftStatus.CorruptRange damage : raftLog.corruptRanges()) {
             completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
+        }
+        if (!stateMachine.sharedFiles().isComplete()) {
+            // The files replace older entries. Peers compare this index with the first one that they need themselves.
+            completeFrom = Long.MAX_VALUE - 1;
         }
         core.setAvailableAndNeededLogStart(completeFrom, stateMachine.firstNeededIndex());
     }
@@ -533,9 +538,11 @@ final class ReplicaEventLoop implements SteppedWorker {
         return writer.isFull() || rejectsWrites || !stateMachine.hasFreeDiskSpace();
     }
 
-    /** Returns whether the log lacks older entries that the state machine still needs to read (D2). */
+    /** Returns whether this replica lacks older entries or files that the state machine still needs to read (D2). */
     private boolean isBackfilling() {
-        return membership.isPresent() && raftLog.firstIndex() > Math.max(1, stateMachine.firstNeededIndex());
+        return membership.isPresent()
+                && (raftLog.firstIndex() > Math.max(1, stateMachine.firstNeededIndex())
+                        || !stateMachine.sharedFiles().isComplete());
     }
 
     /**

@@ -63,6 +63,9 @@ public interface RaftLog extends Closeable {
      */
     long spareSegmentBytes();
 
+    /** Lets the files that are kept for reuse shrink gradually to the given total size. Thread-safe. */
+    default void limitSpareSegments(long bytesMax) {}
+
     /**
      * Frees disk space by immediately deleting all trimmed segment files that were kept for reuse. Called before a
      * write is rejected for lack of space.

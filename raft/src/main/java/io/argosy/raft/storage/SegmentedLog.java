@@ -265,6 +265,11 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
+    public void limitSpareSegments(long bytesMax) {
+        spares.setBytesMax(bytesMax);
+    }
+
+    @Override
     public long spareSegmentBytes() {
         return spares.sizeBytes();
     }

@@ -37,6 +37,7 @@ final class SpareSegmentPool {
     private final long segmentBytes;
     private final Deque<SpareFile> files = new ArrayDeque<>();
     private volatile long sizeBytes;
+    private volatile long bytesMax = Long.MAX_VALUE;
 
     private record SpareFile(Path path, long sizeBytes) {}
 
@@ -57,6 +58,11 @@ final class SpareSegmentPool {
 
     private void recomputeSizeBytes() {
         sizeBytes = files.stream().mapToLong(SpareFile::sizeBytes).sum();
+    }
+
+    /** Sets the total size above which files are surplus. Thread-safe. */
+    void setBytesMax(long bytes) {
+        bytesMax = bytes;
     }
 
     /** Returns the total size of the spare files. Thread-safe. */
@@ -95,7 +101,7 @@ final class SpareSegmentPool {
     synchronized boolean shrinkSurplusFile(int segments, long logBytes, long usableBytes) throws IOException {
         boolean scarce = usableBytes < Math.max(logBytes / 4, segmentBytes);
         int wanted = scarce ? 0 : Math.max(FILES_MIN, segments);
-        if (files.size() <= wanted) {
+        if (files.isEmpty() || (files.size() <= wanted && sizeBytes <= bytesMax)) {
             return false;
         }
         SpareFile surplus = files.removeLast();

@@ -8,6 +8,7 @@ import io.argosy.proto.v1.BulkRequest;
 import io.argosy.proto.v1.BulkResponse;
 import io.argosy.proto.v1.LogPart;
 import io.argosy.proto.v1.OpenSnapshot;
+import io.argosy.proto.v1.ReadFile;
 import io.argosy.proto.v1.ReadLog;
 import io.argosy.proto.v1.ReadSnapshot;
 import io.argosy.proto.v1.SnapshotOpened;
@@ -41,6 +42,11 @@ final class BulkTransferCodec {
                     .setFromIndex(r.fromIndex())
                     .setToIndex(r.toIndex())
                     .setBytesMax(r.bytesMax()));
+        } else if (request instanceof BulkTransferMessages.ReadFile r) {
+            out.setReadFile(ReadFile.newBuilder()
+                    .setName(r.name())
+                    .setOffset(r.offset())
+                    .setBytes(r.bytes()));
         } else {
             throw new AssertionError(request);
         }
@@ -67,6 +73,13 @@ final class BulkTransferCodec {
                     throw new BadFrameException("log from " + r.getFromIndex() + " to " + r.getToIndex());
                 }
                 yield new BulkTransferMessages.ReadLog(r.getFromIndex(), r.getToIndex(), r.getBytesMax());
+            }
+            case READ_FILE -> {
+                ReadFile r = in.getReadFile();
+                if (r.getBytes() < 0 || r.getBytes() > CHUNK_BYTES_MAX || r.getOffset() < 0) {
+                    throw new BadFrameException("part of " + r.getBytes() + " bytes at " + r.getOffset());
+                }
+                yield new BulkTransferMessages.ReadFile(r.getName(), r.getOffset(), r.getBytes());
             }
             case REQUEST_NOT_SET -> throw new BadFrameException("an empty or unknown bulk request");
         };

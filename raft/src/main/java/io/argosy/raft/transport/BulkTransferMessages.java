@@ -36,6 +36,9 @@ public final class BulkTransferMessages {
      */
     public record ReadLog(long fromIndex, long toIndex, int bytesMax) implements Request {}
 
+    /** Requests a part of one of the {@link io.argosy.raft.SharedFiles}. The response is a {@link SnapshotChunk}. */
+    public record ReadFile(String name, long offset, int bytes) implements Request {}
+
     public sealed interface Response {}
 
     /**
@@ -75,7 +78,7 @@ public final class BulkTransferMessages {
 
     /** The reason why a peer cannot provide the requested snapshot or log data. */
     public enum Reason {
-        /** The snapshot was deleted, so the receiver must open a new one. */
+        /** The sender lacks the file, or has deleted the snapshot, so that the receiver must open a new one. */
         GONE,
         /** The sender has trimmed the requested entry. */
         TRIMMED,

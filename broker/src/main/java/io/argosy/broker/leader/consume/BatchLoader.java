@@ -5,10 +5,12 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
-import io.argosy.broker.state.queue.SavedRowCursor;
+import io.argosy.broker.state.queue.MessageRowCursor;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +23,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Loads stored batches from this replica's tail cache, saved rows and log files, and wakes the readers that wait for new
+ * Loads stored batches from this replica's tail cache, history files and log, and wakes the readers that wait for new
  * ones. Readers that need the disk run on their own threads, and are throttled in favor of producers. Thread-safe.
  */
 public final class BatchLoader {
@@ -96,8 +98,7 @@ public final class BatchLoader {
 
         /** Starts a read. Its batches are valid only until the thread starts another, which reuses the buffer. */
         Read read(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, int bytesMax) {
-            return new Read(
-                    ranges, new SavedRowCursor(state.savedMessages(), topicId, queueId, ranges, bytesMax), usesDisk);
+            return new Read(ranges, new MessageRowCursor(state.queues(), topicId, queueId, ranges, bytesMax), usesDisk);
         }
 
         /** Waits for the message at the offset, as {@link BatchReader.Cursor#awaitAppend} describes. */
@@ -120,14 +121,14 @@ public final class BatchLoader {
     /** One read of consecutive ranges of a queue. */
     final class Read {
         private final List<ConsecutiveMessageRange> ranges;
-        private final SavedRowCursor saved;
+        private final MessageRowCursor copies;
         private final FetchDiskReader disk;
         private final boolean mayUseDisk;
         private boolean neededDisk;
 
-        private Read(List<ConsecutiveMessageRange> ranges, SavedRowCursor saved, boolean mayUseDisk) {
+        private Read(List<ConsecutiveMessageRange> ranges, MessageRowCursor copies, boolean mayUseDisk) {
             this.ranges = ranges;
-            this.saved = saved;
+            this.copies = copies;
             this.disk =
                     new FetchDiskReader(ranges, entryCache, indexes -> log.readScattered(indexes, READ_BUFFER.get()));
             this.mayUseDisk = mayUseDisk;
@@ -147,9 +148,21 @@ public final class BatchLoader {
                 return cached;
             }
             neededDisk = true;
-            return saved.rowOf(range)
-                    .map(row -> MessageEntry.of(row.payload()))
-                    .or(() -> disk.entryOf(position).map(view));
+            try {
+                if (position > 0 && copies.isCopied(range) && !copies.fitsIntoOneRead(range)) {
+                    return Optional.empty();
+                }
+                return copyOf(range).or(() -> disk.entryOf(position).map(view));
+            } catch (TrimmedException | CorruptEntryException e) {
+                // The messages may have been moved meanwhile. A later range is left to the next request.
+                return position > 0
+                        ? Optional.empty()
+                        : Optional.of(copyOf(range).orElseThrow(() -> e));
+            }
+        }
+
+        private Optional<MessageEntry> copyOf(ConsecutiveMessageRange range) {
+            return copies.rowOf(range).map(row -> MessageEntry.of(row.payload()));
         }
 
         boolean neededDisk() {

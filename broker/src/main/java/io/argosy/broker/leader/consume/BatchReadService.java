@@ -122,11 +122,11 @@ public final class BatchReadService implements BatchReader {
             }
             int rangesMax = RANGES_PER_READ_MIN
                     + Math.min(RANGES_PER_READ_MAX - RANGES_PER_READ_MIN, bytesMax / session.averageRangeBytes);
-            var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
-            if (ranges.isEmpty() || ranges.get(0).baseOffset() > offset) {
-                return offsetOutOfRangeResult(bounds()); // The messages were trimmed meanwhile.
-            }
             try {
+                var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
+                if (ranges.isEmpty() || ranges.get(0).baseOffset() > offset) {
+                    return offsetOutOfRangeResult(bounds()); // The messages were trimmed meanwhile.
+                }
                 return load(ranges, Math.min(bytesMax, READ_BYTES_MAX), sink, bounds);
             } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
                 // The queue index may point to log entries that this replica cannot read, for example while it installs

@@ -230,11 +230,11 @@ final class RecordFetch {
 
     private long availableBytes(QueueState queue) {
         if (queue.bytesBefore == UNKNOWN) {
-            var first = index.locate(queue.topicId, queue.id(), queue.request.offset(), 1);
-            if (first.isEmpty() || !first.get(0).hasSize()) {
+            var first = index.firstMessageAtOrAfter(queue.topicId, queue.id(), queue.request.offset());
+            if (first.isEmpty() || !first.get().hasSize()) {
                 return Integer.MAX_VALUE; // The size is unknown, and a backlog must not wait.
             }
-            queue.bytesBefore = first.get(0).cumulativeBytesAtStart();
+            queue.bytesBefore = first.get().queueBytesBefore();
         }
         long stored = index.cumulativeQueueBytes(queue.topicId, queue.id()) - queue.bytesBefore;
         return Math.max(1, Math.min(stored, queue.request.bytesMax()));

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +46,13 @@ final class MessageDeadlines {
             boolean sequential = position > 0 && position <= 2L * cachedMillis.length;
             long count = Math.min(READ_AHEAD_MAX, Math.max(expectedCount, sequential ? 4L * cachedMillis.length : 1));
             // An offset beyond the end must not be cached, because its message may still get a deadline.
-            cachedMillis = environment.readDeadlines(
-                    queue.key.queueId(), offset, (int) Math.max(1, Math.min(count, queue.endOffset - offset)));
+            try {
+                cachedMillis = environment.readDeadlines(
+                        queue.key.queueId(), offset, (int) Math.max(1, Math.min(count, queue.endOffset - offset)));
+            } catch (CorruptEntryException e) {
+                // The message is unreadable too, so its delivery fails, and the next attempt reads its deadline again.
+                return ConsecutiveMessageRange.NO_DEADLINE;
+            }
             cachedQueue = queue;
             cachedOffset = offset;
         }

@@ -6,6 +6,7 @@ import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.queue.StoredMessages;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -110,14 +111,24 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             @Override
             public CompletableFuture<List<StoredMessage>> read(
                     int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
-                return reader.read(topicId, queueId, index.locate(topicId, queueId, offset, messagesMax), bytesMax);
+                return locate(topicId, queueId, offset, messagesMax)
+                        .thenCompose(ranges -> reader.read(topicId, queueId, ranges, bytesMax));
             }
 
             @Override
             public CompletableFuture<List<StoredMessages>> readBatches(
                     int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
-                return reader.readBatches(
-                        topicId, queueId, index.locate(topicId, queueId, offset, messagesMax), bytesMax);
+                return locate(topicId, queueId, offset, messagesMax)
+                        .thenCompose(ranges -> reader.readBatches(topicId, queueId, ranges, bytesMax));
+            }
+
+            private CompletableFuture<List<ConsecutiveMessageRange>> locate(
+                    int topicId, int queueId, long offset, int messagesMax) {
+                try {
+                    return CompletableFuture.completedFuture(index.locate(topicId, queueId, offset, messagesMax));
+                } catch (CorruptEntryException e) {
+                    return CompletableFuture.failedFuture(e);
+                }
             }
         };
     }

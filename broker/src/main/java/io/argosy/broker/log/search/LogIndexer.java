@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.log.BloomFilter;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.records.DecompressionBuffer;

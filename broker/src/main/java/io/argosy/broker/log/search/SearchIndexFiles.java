@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.argosy.broker.log.BloomFilter;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileNameDigitMigration;
 import java.io.IOException;

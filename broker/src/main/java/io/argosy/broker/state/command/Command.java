@@ -113,7 +113,15 @@ public interface Command {
         /** Stores the members of a Kafka consumer group and their assignments. */
         STORE_GENERATION(38),
         /** Adds to the stored list of the cluster's broker groups. */
-        MERGE_DIRECTORY(39);
+        MERGE_DIRECTORY(39),
+        /** Raises the start offsets of queues, which deletes the messages below them. */
+        DELETE_BEFORE(40),
+        /** Stages a history file. */
+        ADD_FILE(41),
+        /** Makes staged history files live, in place of log entries or of other files. */
+        COMMIT_FILES(42),
+        /** Deletes a history file. */
+        DROP_FILE(43);
 
         private static final Kind[] VALUES = values();
 

@@ -3,9 +3,12 @@ package io.argosy.broker.state.command;
 import io.argosy.broker.state.command.Command.Kind;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 
 /** Encodes and decodes the header that all commands share. */
-final class CommandCodec {
+public final class CommandCodec {
 
     /** The default layout version. */
     private static final byte VERSION = 1;
@@ -26,12 +29,12 @@ final class CommandCodec {
 
     /** Decodes a command from the bytes after its header. */
     @FunctionalInterface
-    interface BodyDecoder<C> {
+    public interface BodyDecoder<C> {
         C read(long timestampMillis, ByteBuffer rest);
     }
 
     /** Allocates the buffer for a command and writes its header. */
-    static ByteBuffer allocate(Command command, int bodyBytes) {
+    public static ByteBuffer allocate(Command command, int bodyBytes) {
         return allocate(command, VERSION, bodyBytes);
     }
 
@@ -41,7 +44,7 @@ final class CommandCodec {
         return payload;
     }
 
-    static <C> C decode(ByteBuffer payload, Kind kind, BodyDecoder<C> body) {
+    public static <C> C decode(ByteBuffer payload, Kind kind, BodyDecoder<C> body) {
         return decode(payload, kind, VERSION, body);
     }
 
@@ -60,5 +63,14 @@ final class CommandCodec {
         } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
             throw new IllegalArgumentException("truncated " + kind + " command", e);
         }
+    }
+
+    /** Reads a count (4 bytes), and then that many elements. */
+    public static <T> List<T> getList(ByteBuffer in, Supplier<T> element) {
+        List<T> elements = new ArrayList<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            elements.add(element.get());
+        }
+        return List.copyOf(elements);
     }
 }

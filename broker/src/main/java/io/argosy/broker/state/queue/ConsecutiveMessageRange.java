@@ -1,9 +1,11 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.history.HistoryFileWriter;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 
 /**
  * A range of messages that are consecutive both in a queue and in one log entry. Immutable.
@@ -36,7 +38,7 @@ import java.nio.ByteOrder;
  * <p>The <i>record time</i> of a Kafka record is set by its producer, and need not increase. That of any other message
  * is its store time. Such messages store {@code recordTimes} only if an earlier record of the queue has a later time.
  */
-public final class ConsecutiveMessageRange {
+public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRange {
 
     /** The deadline of a message without a time to live. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
@@ -176,6 +178,15 @@ public final class ConsecutiveMessageRange {
                 .array();
     }
 
+    /** The range must be whole. */
+    @Override
+    public byte[] encodeForRow(boolean beginsRow) {
+        boolean hasBytesBefore = (encodedRow[0] & HAS_BYTES_BEFORE_FLAG) != 0;
+        byte[] range = Arrays.copyOf(encodedRow, encodedRow.length - (hasBytesBefore ? Long.BYTES : 0));
+        range[0] &= ~HAS_BYTES_BEFORE_FLAG;
+        return beginsRow ? withBytesBefore(range, queueBytesBeforeBaseOffset) : range;
+    }
+
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
         requireRangeAt(bytes, position);
@@ -244,6 +255,7 @@ public final class ConsecutiveMessageRange {
         return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, (char) CHAR_HANDLE.get(value, 12));
     }
 
+    @Override
     public long logIndex() {
         return (long) LONG_HANDLE.get(encodedRow, 2);
     }
@@ -258,11 +270,13 @@ public final class ConsecutiveMessageRange {
         return (char) CHAR_HANDLE.get(encodedRow, 10) + skippedLeadingMessages;
     }
 
+    @Override
     public int count() {
         return count;
     }
 
     /** Returns the queue offset of the first message. */
+    @Override
     public long baseOffset() {
         return baseOffset + skippedLeadingMessages;
     }
@@ -278,17 +292,19 @@ public final class ConsecutiveMessageRange {
     }
 
     /** Returns the bytes of log that these messages take. */
+    @Override
     public long sizeBytes() {
         return cumulativeBytesAtEnd() - cumulativeBytesAtStart();
     }
 
     /** Returns the total size of all earlier messages of the queue, including deleted ones. */
+    @Override
     public long cumulativeBytesAtStart() {
         return bytesUpTo(skippedLeadingMessages);
     }
 
     /** Returns the total size of all messages of the queue below {@link #endOffset}, including deleted ones. */
-    long cumulativeBytesAtEnd() {
+    public long cumulativeBytesAtEnd() {
         return bytesUpTo(skippedLeadingMessages + count);
     }
 
@@ -305,6 +321,7 @@ public final class ConsecutiveMessageRange {
     }
 
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
+    @Override
     public long timestampMillis() {
         return (long) LONG_HANDLE.get(encodedRow, 14);
     }
@@ -320,6 +337,7 @@ public final class ConsecutiveMessageRange {
     }
 
     /** Returns the highest record time of this range and all earlier ones, including deleted ones; at least 0. */
+    @Override
     public long highestRecordTimeSoFarMillis() {
         return storedRecordTime(1, timestampMillis());
     }

@@ -4,10 +4,17 @@ import static io.argosy.broker.state.queue.ConsecutiveMessageRange.NO_BATCH_TIME
 import static io.argosy.broker.state.queue.TopicOffsets.QUEUES_PER_BLOCK;
 import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
 
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.HistoryReader;
+import io.argosy.broker.state.history.HistoryTable;
+import io.argosy.broker.state.history.HistoryUsage;
+import io.argosy.broker.state.history.StartOffsets;
 import io.argosy.broker.state.saved.SavedMessageTable;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.store.CommandApplier;
@@ -17,6 +24,7 @@ import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -32,7 +40,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,10 +49,14 @@ import org.jspecify.annotations.Nullable;
  * entries into one row. An unused queue costs nothing, and a used one caches a few numbers, loaded lazily after a
  * restart. The applier thread writes; any thread may read.
  *
- * <p>Deleting old messages (a trim) only updates one log position for all queues. That position is stored in
- * {@link Family#META} under {@code trim}: log index (8 bytes), time (8 bytes). A queue's minimum offset is derived from
- * it on demand. The keys of trimmed messages are deleted incrementally afterwards. Each queue's last key is kept,
- * because it determines the queue's next offset. Messages in the {@link SavedMessageTable} survive a trim.
+ * <p>A queue's minimum offset is its stored start offset, and a trim of the log deletes no message. The rows of deleted messages,
+ * and of messages that were moved to history files, are removed from the store incrementally. Each queue's last row is kept,
+ * because it determines the queue's next offset.
+ *
+ * <p>Until the first job has set the {@link #movedIndex}, the rules of feature levels below 21 apply too: a trim deletes the
+ * messages up to its log index, except those in the {@link SavedMessageTable}, and the messages that have expired at its time. The
+ * minimum offset is then derived from the last trim on demand. That trim is stored in {@link Family#META} under {@code trim}: log
+ * index (8 bytes), time (8 bytes).
  */
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
@@ -57,6 +68,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final StateStore store;
     private final TopicTable topics;
     private final SavedMessageTable savedMessages;
+    private final StartOffsets startOffsets;
+    private final HistoryTable history;
+    private final MovedIndexRows movedRows;
+    private final HistoryUsage historyUsage;
     private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
 
     private volatile @Nullable TopicOffsets[] offsetsByTopicId = new @Nullable TopicOffsets[16];
@@ -91,18 +106,32 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     private record TrimPoint(long logIndex, long timeMillis, long generation) {}
 
-    /** Loads the persisted state from the store. */
+    /** Creates an index whose moved messages cannot be read. */
     public QueueIndex(StateStore store, TopicTable topics) {
-        this(store, topics, QueueIndexWriteBuffer.Limits.DEFAULT);
+        this(store, topics, HistoryDirectory.empty());
     }
 
-    QueueIndex(StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits bufferLimits) {
+    /** Loads the persisted state from the store. */
+    public QueueIndex(StateStore store, TopicTable topics, HistoryDirectory directory) {
+        this(store, topics, directory, QueueIndexWriteBuffer.Limits.DEFAULT);
+    }
+
+    QueueIndex(
+            StateStore store,
+            TopicTable topics,
+            HistoryDirectory directory,
+            QueueIndexWriteBuffer.Limits bufferLimits) {
+        this.startOffsets = new StartOffsets(store);
+        this.history = new HistoryTable(store, this::trimIndex, this::isRetained);
+        this.movedRows = new MovedIndexRows(history, new HistoryReader(history, directory));
+        this.historyUsage = new HistoryUsage(history, startOffsets, topics);
+        history.onChange(cleaner::scheduleCleanup);
         this.store = store;
         this.topics = topics;
         this.savedMessages = new SavedMessageTable(store);
         this.bufferLimits = bufferLimits;
         this.buffer = loadWriteBuffer(store, topics, bufferLimits, pendingWrites);
-        this.reader = new QueueIndexReader(store, buffer);
+        this.reader = new QueueIndexReader(store, buffer, movedRows);
         this.trim = loadTrimPoint(store, 1);
         this.appliedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
@@ -177,6 +206,32 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return savedMessages;
     }
 
+    public HistoryTable history() {
+        return history;
+    }
+
+    public HistoryReader historyReader() {
+        return movedRows.files();
+    }
+
+    public HistoryUsage historyUsage() {
+        return historyUsage;
+    }
+
+    /** Returns the log index up to which retained messages are in history files; 0 before the first job. Does not block. */
+    public long movedIndex() {
+        return history.manifest().movedIndex();
+    }
+
+    /** Returns the offset that DELETE_BEFORE has stored. It can be below {@link #minOffset} until the first job. */
+    public long storedStartOffset(int topicId, int queueId) {
+        return startOffsets.get(topicId, queueId);
+    }
+
+    public TopicIndexScanner scanner(int topicId) {
+        return new TopicIndexScanner(this, reader, topicId);
+    }
+
     /** Returns whether no message expires by age at the given time; see {@link #suspendExpiryWhile}. */
     public boolean isExpirySuspended(long millis) {
         return expirySuspended.test(millis);
@@ -221,9 +276,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public long minOffset(int topicId, int queueId) {
+        // The first job stores the derived offsets before it sets the moved index, so that index is read first.
+        long derived = movedIndex() == 0 ? derivedMinOffset(topicId, queueId) : 0;
+        return Math.max(derived, startOffsets.get(topicId, queueId));
+    }
+
+    private long derivedMinOffset(int topicId, int queueId) {
         TopicOffsets cache = offsets(topicId, queueId);
         TrimPoint point = trim;
-        if (cache == null || point.generation == 0) {
+        if (cache == null || (point.logIndex == 0 && point.timeMillis == 0)) {
             return 0;
         }
         if (cache.minOffsetTrimGenerations.get(queueId) == point.generation) {
@@ -292,6 +353,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /**
      * Returns the locations in the log of up to {@code messagesMax} consecutive messages from the offset on. An offset
      * below {@link #minOffset} is raised to it. The result is empty at or after {@link #maxOffset}.
+     *
+     * @throws CorruptEntryException if this replica has no intact copy of a history file. Methods that search for an offset
+     *     can fail in the same way
      */
     public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax) {
         return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
@@ -308,28 +372,31 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
-        if (from >= to) {
+        var visitor = new ContiguousRanges(from, to, range -> {
+            ranges.add(range.subRange(from, to));
+            return ranges.size() < rangesMax
+                    && range.cumulativeBytesAtEnd() - ranges.get(0).cumulativeBytesAtStart() < bytesMax;
+        });
+        reader.visitRows(topicId, queueId, visitor);
+        if (visitor.isDone()) {
             return ranges;
         }
-        Predicate<QueueIndexRow> collect = row -> {
-            for (ConsecutiveMessageRange range : row.ranges()) {
-                if (range.endOffset() > from && range.baseOffset() < to) {
-                    ranges.add(range.subRange(from, to));
-                    if (range.endOffset() >= to
-                            || ranges.size() >= rangesMax
-                            || range.cumulativeBytesAtEnd() - ranges.get(0).cumulativeBytesAtStart() >= bytesMax) {
-                        return false;
-                    }
-                }
-            }
-            return true;
-        };
-        // Index rows may be missing, because retention or a topic deletion can remove them concurrently.
-        Optional<QueueIndexRow> first = reader.lastRowBelow(topicId, queueId, from + 1);
-        if (first.isEmpty() || collect.test(first.get())) {
-            reader.scanRows(topicId, queueId, from + 1, to, collect);
+        long next = offsetAfterMissingRow(topicId, queueId, visitor.nextOffset());
+        return next == Long.MAX_VALUE ? List.of() : locate(topicId, queueId, next, messagesMax, rangesMax, bytesMax);
+    }
+
+    /**
+     * Returns where a reader continues that found no row for an offset, because the message was deleted meanwhile. That is {@code
+     * Long.MAX_VALUE} if the whole topic is gone.
+     *
+     * @throws CorruptEntryException if the message is not deleted, so that the reader must not skip it
+     */
+    long offsetAfterMissingRow(int topicId, int queueId, long offset) {
+        long min = minOffset(topicId, queueId);
+        if (min > offset || topics.topicIncludingDeleted(topicId).isEmpty()) {
+            return min > offset ? min : Long.MAX_VALUE;
         }
-        return ranges;
+        throw new CorruptEntryException("this replica has no index row for offset " + offset + " of queue " + queueId);
     }
 
     /** Returns the offset of the first message stored at or after the time; {@link #maxOffset} if there is none. */
@@ -358,12 +425,29 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .findFirst();
     }
 
-    /** Returns the first retained message at or after the offset; empty if there is none. */
+    /**
+     * Returns the first retained message at or after the offset; empty if there is none. Only its offset is exact if its history file
+     * is unreadable.
+     */
     public Optional<MessagePosition> firstMessageAtOrAfter(int topicId, int queueId, long offset) {
-        long from = Math.max(offset, minOffset(topicId, queueId));
-        return cachedFirstMessage(topicId, queueId)
-                .filter(first -> first.offset() == from)
-                .or(() -> reader.readPosition(topicId, queueId, from, maxOffset(topicId, queueId)));
+        long min = minOffset(topicId, queueId);
+        long from = Math.max(offset, min);
+        Optional<MessagePosition> found = cachedFirstMessage(topicId, queueId).filter(first -> first.offset() == from);
+        if (found.isPresent() || from >= maxOffset(topicId, queueId)) {
+            return found;
+        }
+        found = reader.readPosition(topicId, queueId, from);
+        found.filter(first -> from == min).ifPresent(first -> cacheFirstMessage(topicId, queueId, first));
+        return found.isEmpty() && minOffset(topicId, queueId) > from
+                ? firstMessageAtOrAfter(topicId, queueId, from)
+                : found;
+    }
+
+    void cacheFirstMessage(int topicId, int queueId, MessagePosition position) {
+        TopicOffsets cache = offsets(topicId, queueId);
+        if (cache != null) {
+            cache.firstMessages.set(queueId, position);
+        }
     }
 
     private Optional<MessagePosition> cachedFirstMessage(int topicId, int queueId) {
@@ -477,13 +561,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                     row.firstMatching(floor, max, boundary::retains).ifPresent(found::add);
                     return found.isEmpty() && --rowsLeft[0] > 0;
                 });
-        return rowsLeft[0] > 0
-                ? found.stream().findFirst()
-                : reader.readPosition(
-                        topicId,
-                        queueId,
-                        reader.binarySearchOffset(topicId, queueId, floor, max, boundary::retains),
-                        max);
+        if (rowsLeft[0] > 0) {
+            return found.stream().findFirst();
+        }
+        long offset = reader.binarySearchOffset(topicId, queueId, floor, max, boundary::retains);
+        // A later trim can delete the row meanwhile. The offset is then still a lower bound of the result.
+        return offset >= max
+                ? Optional.empty()
+                : reader.readPosition(topicId, queueId, offset)
+                        .or(() -> firstRetainedMessage(topicId, queueId, offset + 1, max, point));
     }
 
     /**
@@ -524,7 +610,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange range) {
-        return !retentionBoundary(topicId, queueId, trim).retains(range);
+        long movedIndex = movedIndex();
+        // The derived minimum offset is found in the rows, so it must not pass rows that only a start offset has
+        // deleted.
+        return movedIndex == 0
+                ? !retentionBoundary(topicId, queueId, trim).retains(range)
+                : range.logIndex() <= movedIndex || range.endOffset() <= startOffsets.get(topicId, queueId);
+    }
+
+    private boolean isRetained(HistoryExtent extent) {
+        return topics.topicIncludingDeleted(extent.topicId()).isPresent()
+                && extent.endOffset() > startOffsets.get(extent.topicId(), extent.queueId());
     }
 
     /**
@@ -767,10 +863,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         cleaner.scheduleCleanup();
         logBytes.reload(source);
         savedMessages.reload();
+        startOffsets.reload(source);
         expiryFloors = new ExpiryFloors(source);
         expiringTopics = new ExpiringTopics(source);
         buffer = loadWriteBuffer(source, topics, bufferLimits, pendingWrites);
-        reader = new QueueIndexReader(store, buffer);
+        reader = new QueueIndexReader(store, buffer, movedRows);
         TrimPoint stored = loadTrimPoint(source, trim.generation + 1);
         synchronized (this) {
             offsetsByTopicId = new @Nullable TopicOffsets[16];
@@ -781,7 +878,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public Set<Command.Kind> kinds() {
-        return Set.of(Command.Kind.TRIM_LOG, Command.Kind.SAVE, Command.Kind.RELEASE_SAVED);
+        return Set.of(Command.Kind.TRIM_LOG, Command.Kind.SAVE, Command.Kind.RELEASE_SAVED, Command.Kind.DELETE_BEFORE);
     }
 
     @Override
@@ -794,8 +891,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                     .forEach(part -> countUnindexedEntry(part.topicId(), entry.index(), part.sizeBytes()));
             return savedMessages.save(save, appliedTrim.logIndex, this::nextOffsetOf);
         }
-        if (kind == Command.Kind.RELEASE_SAVED) {
-            savedMessages.release(ReleaseSavedMessages.decode(payload));
+        if (kind != Command.Kind.TRIM_LOG) {
+            if (kind == Command.Kind.DELETE_BEFORE) {
+                deleteBefore(DeleteBefore.decode(payload));
+            } else {
+                savedMessages.release(ReleaseSavedMessages.decode(payload));
+            }
             // Minimum offsets may have risen. A new generation makes readers compute them again.
             appliedTrim = new TrimPoint(appliedTrim.logIndex, appliedTrim.timeMillis, appliedTrim.generation + 1);
             trimPointChanged = true;
@@ -804,7 +905,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TrimLog command = TrimLog.decode(payload);
         // Delete the log no further than this TRIM_LOG command's own index, so that messages stored after the command
         // are never deleted.
-        long wanted = savedMessages.maxTrimIndex(Math.min(command.upToIndex(), entry.index()));
+        long requested = Math.min(command.upToIndex(), entry.index());
+        long wanted = movedIndex() == 0 ? savedMessages.maxTrimIndex(requested) : Math.min(requested, movedIndex());
         long upTo = trimIndexLimiter.applyAsLong(appliedTrim.logIndex, wanted);
         trimListener.onTrimmed(appliedTrim.logIndex, upTo, entryTimeMillis);
         logBytes.trim(upTo);
@@ -823,8 +925,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private void recordExpiryFloor(TopicView topic) {
-        if (exactExpiryEnabled.getAsBoolean()) {
+        if (exactExpiryEnabled.getAsBoolean() && movedIndex() == 0) {
             expiryFloors.recordLastTrim(topic, appliedTrim.timeMillis);
+        }
+    }
+
+    private void deleteBefore(DeleteBefore command) {
+        for (DeleteBefore.StartOffset start : command.offsets()) {
+            nextOffsetOf(start.topicId(), start.queueId())
+                    .ifPresent(
+                            end -> startOffsets.raise(start.topicId(), start.queueId(), Math.min(start.offset(), end)));
         }
     }
 
@@ -836,6 +946,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private void onTopicDeleted(int topicId) {
         savedMessages.onTopicDeleted(topicId);
+        startOffsets.onTopicDeleted(topicId);
         expiryFloors.onTopicDeleted(topicId);
         expiringTopics.remove(topicId);
         dropOffsets(topicId);
@@ -847,6 +958,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public void writeChanges(StateStore.Batch batch) {
         pendingWrites.drainTo(batch);
         savedMessages.writeChanges(batch);
+        startOffsets.writeTo(batch);
         if (trimPointChanged) {
             batch.put(
                     Family.META,
@@ -888,6 +1000,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             // boundary but not those messages would cache too low a minimum offset, and the replicas could then
             // disagree.
             trimPointChanged = false;
+            startOffsets.publishChanges();
             trim = appliedTrim;
             cleaner.scheduleCleanup();
         }

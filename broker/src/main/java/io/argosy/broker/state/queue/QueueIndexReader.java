@@ -4,13 +4,17 @@ import static io.argosy.broker.state.queue.QueueIndex.key;
 
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Reads the rows of the {@link QueueIndex} from the store and the write buffer, ignoring retention. Thread-safe. */
-record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
+/**
+ * Reads the rows of the {@link QueueIndex} from the write buffer, the store and history files, ignoring retention. A row leaves the
+ * store only after it was moved or deleted, so the store is asked before the files. Thread-safe.
+ */
+record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedIndexRows moved) {
 
     Optional<ConsecutiveMessageRange> findRange(int topicId, int queueId, long offset) {
         return lastRangeBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
@@ -18,6 +22,10 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
 
     Optional<ConsecutiveMessageRange> rangeAtOrAfter(int topicId, int queueId, long offset) {
         return findRange(topicId, queueId, offset)
+                .or(() -> moved.firstOffsetFrom(topicId, queueId, offset).stream()
+                        .boxed()
+                        .findFirst()
+                        .flatMap(next -> findRange(topicId, queueId, next)))
                 .or(() -> firstRowFrom(topicId, queueId, offset)
                         .map(row -> row.ranges().get(0)));
     }
@@ -26,15 +34,24 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
         return lastRowBelow(topicId, queueId, offset).map(row -> row.lastRangeBelow(offset));
     }
 
-    /** Reads the first message in [from, to) whose index row still exists. */
-    Optional<MessagePosition> readPosition(int topicId, int queueId, long from, long to) {
-        if (from >= to) {
-            return Optional.empty();
+    /** Reads the position of the message at the offset, or estimates it if its file is unreadable; empty if it has no row. */
+    Optional<MessagePosition> readPosition(int topicId, int queueId, long offset) {
+        try {
+            return lastRowBelow(topicId, queueId, offset + 1)
+                    .flatMap(row -> row.firstMatching(offset, offset + 1, range -> true));
+        } catch (CorruptEntryException e) {
+            return moved.estimatePosition(topicId, queueId, offset);
         }
-        return lastRowBelow(topicId, queueId, from + 1)
-                .flatMap(row -> row.firstMatching(from, to, range -> true))
-                .or(() -> firstRowFrom(topicId, queueId, from)
-                        .flatMap(row -> row.firstMatching(from, to, range -> true)));
+    }
+
+    /** Passes rows to the visitor until it is done, or until no row holds its next offset. */
+    void visitRows(int topicId, int queueId, ContiguousRanges visitor) {
+        for (long before = -1; !visitor.isDone() && visitor.nextOffset() > before; ) {
+            before = visitor.nextOffset();
+            if (lastRowBelow(topicId, queueId, before + 1).filter(visitor).isPresent()) {
+                scanRows(topicId, queueId, visitor.nextOffset(), visitor.endOffset(), visitor);
+            }
+        }
     }
 
     /**
@@ -42,8 +59,9 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
      * returns {@code high} if there is none. Offsets whose index rows retention has concurrently deleted are skipped.
      */
     long binarySearchOffset(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
-        long from = low;
-        long to = high;
+        MovedIndexRows.Interval narrowed = moved.narrow(topicId, queueId, low, high, passes);
+        long from = narrowed.from();
+        long to = narrowed.to();
         while (from < to) {
             long middle = from + (to - from) / 2;
             Optional<ConsecutiveMessageRange> located = rangeAtOrAfter(topicId, queueId, middle);
@@ -84,10 +102,10 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
                     found.add(QueueIndexRow.of(key, value));
                     return false;
                 });
-        return found.stream().findFirst();
+        return found.stream().findFirst().or(() -> moved.rowAt(topicId, queueId, offset - 1));
     }
 
-    /** Visits the rows that start in [from, to), until the visitor returns false. */
+    /** Visits the rows in the store and the buffer that start in [from, to), until the visitor returns false. */
     void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
         // The queue's newest index row may still be buffered in memory. Read that buffer before scanning the store, or
         // a row that is concurrently moved from the buffer to the store could be missed.

@@ -41,7 +41,7 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     }
 
     /** Visits the ranges in order until the visitor returns false, and returns the last one visited. */
-    private ConsecutiveMessageRange decodeWhile(Predicate<ConsecutiveMessageRange> visitor) {
+    ConsecutiveMessageRange decodeWhile(Predicate<ConsecutiveMessageRange> visitor) {
         long offset = baseOffset;
         long bytes = 0;
         for (int position = 0; ; ) {

@@ -1,11 +1,10 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.history.MessageRow;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.records.RecordBatch;
-import io.argosy.broker.state.saved.SavedMessageTable;
-import io.argosy.broker.state.saved.SavedRow;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.raft.LogEntry;
@@ -23,8 +22,7 @@ import java.util.function.IntFunction;
 
 /**
  * Reads the messages at the locations that the queue index returns. Cached recent entries are read synchronously; older
- * ones are read from disk on the log's reader threads. Saved messages are read from the state store on the calling
- * thread.
+ * ones are read from disk on the log's reader threads. Saved messages and history files are read on the calling thread.
  */
 public final class QueueReader {
 
@@ -51,21 +49,21 @@ public final class QueueReader {
 
     private final MessageLog log;
     private final TopicTable topics;
-    private final SavedMessageTable savedMessages;
+    private final QueueIndex queues;
 
     // Caches of recently read log entries and of their decompressed bodies. Consumers without batch support take a few
     // messages at a time, so each request would otherwise read and decompress the whole batch again.
     private final LogIndexLruCache<LogEntry> entryCache =
             new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + CACHE_OVERHEAD_BYTES);
-    private final LogIndexLruCache<SavedRow> savedRowCache =
+    private final LogIndexLruCache<MessageRow> rowCache =
             new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + CACHE_OVERHEAD_BYTES);
     private final LogIndexLruCache<ByteBuffer> bodyCache =
             new LogIndexLruCache<>(BODY_CACHE_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
     private final LogIndexLruCache<RecordBatchExpander> recordCache;
 
     /** Creates a reader for occasional lookups, which caches only small Kafka batches. */
-    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable savedMessages) {
-        this(log, topics, savedMessages, BODY_CACHE_BYTES_MAX);
+    public QueueReader(MessageLog log, TopicTable topics, QueueIndex queues) {
+        this(log, topics, queues, BODY_CACHE_BYTES_MAX);
     }
 
     /**
@@ -74,11 +72,11 @@ public final class QueueReader {
      * @param topics provides the topic names for messages from stored batches, which contain only a topic id
      * @param recordCacheBytes the heap for partly read Kafka batches, which are cached after decompression
      */
-    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable savedMessages, long recordCacheBytes) {
+    public QueueReader(MessageLog log, TopicTable topics, QueueIndex queues, long recordCacheBytes) {
         this.recordCache =
                 new LogIndexLruCache<>(recordCacheBytes, records -> records.sizeBytes() + 4 * CACHE_OVERHEAD_BYTES);
         this.log = log;
-        this.savedMessages = savedMessages;
+        this.queues = queues;
         this.topics = topics;
     }
 
@@ -94,7 +92,7 @@ public final class QueueReader {
     public CompletableFuture<List<StoredMessage>> read(
             int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
         return new ReadOperation(topicId, queueId, ranges, bytesMax, false)
-                .continueRead(List.of())
+                .start()
                 .thenApply(messages ->
                         messages.stream().map(StoredMessage.class::cast).toList());
     }
@@ -102,7 +100,7 @@ public final class QueueReader {
     /** Like {@link #read}, but does not split a compact batch if all its messages are read. */
     public CompletableFuture<List<StoredMessages>> readBatches(
             int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
-        return new ReadOperation(topicId, queueId, ranges, bytesMax, true).continueRead(List.of());
+        return new ReadOperation(topicId, queueId, ranges, bytesMax, true).start();
     }
 
     private final class ReadOperation {
@@ -110,7 +108,7 @@ public final class QueueReader {
         private final int topicId;
         private final int queueId;
         private final List<ConsecutiveMessageRange> ranges;
-        private final SavedRowCursor savedRows;
+        private final MessageRowCursor copiedRows;
         private final long bytesMax;
         private final boolean wholeBatches;
         private final List<StoredMessages> messages = new ArrayList<>();
@@ -122,10 +120,20 @@ public final class QueueReader {
             this.wholeBatches = wholeBatches;
             this.topicId = topicId;
             this.queueId = queueId;
-            this.savedRows =
-                    new SavedRowCursor(savedMessages, topicId, queueId, ranges, Math.min(bytesMax, DISK_READ_BYTES));
+            this.copiedRows =
+                    new MessageRowCursor(queues, topicId, queueId, ranges, Math.min(bytesMax, DISK_READ_BYTES));
             this.ranges = ranges;
             this.bytesMax = bytesMax;
+        }
+
+        CompletableFuture<List<StoredMessages>> start() {
+            try {
+                return continueRead(List.of());
+            } catch (CorruptEntryException e) {
+                return messages.isEmpty()
+                        ? CompletableFuture.failedFuture(e)
+                        : CompletableFuture.completedFuture(messages);
+            }
         }
 
         /** Uses the fetched and cached entries. A miss starts an asynchronous disk read that calls this again. */
@@ -142,10 +150,8 @@ public final class QueueReader {
                         .or(() -> log.cachedEntry(range.logIndex()))
                         .or(() -> entryCache.get(range.logIndex()))
                         .map(entry -> MessageEntry.of(entry, range.firstOrdinal()))
-                        .map(found -> found.isLost()
-                                ? readCopySavedFromRetention(range).orElse(found)
-                                : found)
-                        .or(() -> readCopySavedFromRetention(range));
+                        .map(found -> found.isLost() ? readCopy(range).orElse(found) : found)
+                        .or(() -> readCopy(range));
                 if (payload.isEmpty()) {
                     return fetch(range);
                 }
@@ -163,17 +169,17 @@ public final class QueueReader {
             return at >= 0 && at < entries.size() ? Optional.of(entries.get((int) at)) : Optional.empty();
         }
 
-        private Optional<MessageEntry> readCopySavedFromRetention(ConsecutiveMessageRange range) {
-            if (!savedMessages.contains(topicId, queueId, range.baseOffset())) {
+        private Optional<MessageEntry> readCopy(ConsecutiveMessageRange range) {
+            if (!copiedRows.isCopied(range)) {
                 return Optional.empty();
             }
-            Optional<SavedRow> row = savedRowCache
-                    .get(range.logIndex())
+            // A message must not keep a buffer with other rows in memory, so the payload is copied.
+            Optional<MessageRow> row = rowCache.get(range.logIndex())
                     .filter(cached -> cached.contains(topicId, queueId, range.baseOffset()))
-                    .or(() -> savedRows.rowOf(range));
+                    .or(() -> copiedRows.rowOf(range).map(MessageRow::withUnsharedPayload));
             // Cache only a row that this read may leave unfinished.
             row.filter(found -> found.endOffset() - found.firstOffset() > 1)
-                    .ifPresent(found -> savedRowCache.put(range.logIndex(), found));
+                    .ifPresent(found -> rowCache.put(range.logIndex(), found));
             return row.map(found -> MessageEntry.of(found.payload()));
         }
 
@@ -197,8 +203,8 @@ public final class QueueReader {
                             return CompletableFuture.failedFuture(failure);
                         }
                         if (messages.isEmpty()) {
-                            // The messages may have been saved and their entry trimmed while the read was waiting.
-                            readCopySavedFromRetention(range).ifPresent(payload -> collectMessages(range, payload));
+                            // The messages may have been copied and their entry trimmed while the read was waiting.
+                            readCopy(range).ifPresent(payload -> collectMessages(range, payload));
                         }
                         return messages.isEmpty()
                                 ? CompletableFuture.failedFuture(failure)

@@ -5,7 +5,9 @@ import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RoleChange;
+import io.argosy.raft.SharedFiles;
 import io.argosy.raft.StateMachine;
+import io.argosy.raft.StateMachine.CheckedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -14,9 +16,12 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +39,20 @@ public final class BrokerStateMachine implements StateMachine {
 
     private static final byte[] ENTRY_TIME_KEY = "entry-time".getBytes(StandardCharsets.US_ASCII);
 
+    private static final Set<Byte> SPACE_FREEING_CODES = Stream.of(
+                    Command.Kind.TRIM_LOG,
+                    Command.Kind.KEEP,
+                    Command.Kind.SAVE,
+                    Command.Kind.RELEASE_SAVED,
+                    Command.Kind.DELETE_BEFORE,
+                    Command.Kind.ADD_FILE,
+                    Command.Kind.COMMIT_FILES,
+                    Command.Kind.DROP_FILE)
+            .map(Command.Kind::code)
+            .collect(Collectors.toUnmodifiableSet());
+
     private final StateStore store;
+    private final SharedFiles sharedFiles;
     private final List<CommandApplier> appliers;
     private final Map<Command.Kind, CommandApplier> appliersByKind = new EnumMap<>(Command.Kind.class);
     private final List<Consumer<RoleChange>> roleListeners = new CopyOnWriteArrayList<>();
@@ -62,7 +80,8 @@ public final class BrokerStateMachine implements StateMachine {
      * @param appliers the components that apply commands, all built on the same store. They are always called in list
      *     order, so the topic table must precede those that depend on it
      */
-    public BrokerStateMachine(StateStore store, List<CommandApplier> appliers) {
+    public BrokerStateMachine(StateStore store, List<CommandApplier> appliers, SharedFiles sharedFiles) {
+        this.sharedFiles = sharedFiles;
         this.store = store;
         this.appliers = List.copyOf(appliers);
         for (CommandApplier applier : appliers) {
@@ -73,6 +92,11 @@ public final class BrokerStateMachine implements StateMachine {
             }
         }
         loadAppliedPosition();
+    }
+
+    /** Creates a state machine whose state refers to no files. */
+    public BrokerStateMachine(StateStore store, List<CommandApplier> appliers) {
+        this(store, appliers, SharedFiles.NONE);
     }
 
     private void loadAppliedPosition() {
@@ -102,12 +126,17 @@ public final class BrokerStateMachine implements StateMachine {
 
     @Override
     public long sizeOnDiskBytes() {
-        return store.durableBytes();
+        return store.durableBytes() + sharedFiles.sizeBytes();
     }
 
     @Override
     public Optional<CheckedFile> verifyNextStateFile(String name) {
-        return store.verifyNextFileChecksums(name);
+        return store.verifyNextFileChecksums(name).or(() -> sharedFiles.verifyNextFile(name));
+    }
+
+    @Override
+    public SharedFiles sharedFiles() {
+        return sharedFiles;
     }
 
     /** Returns the applied index of the state that would survive a crash. Any thread may call it. */
@@ -147,18 +176,10 @@ public final class BrokerStateMachine implements StateMachine {
         return !diskFull;
     }
 
-    /**
-     * Returns whether the command helps to free log space, and so must be accepted even when the log is full. TRIM_LOG
-     * deletes old log entries. KEEP, SAVE and RELEASE_SAVED prepare for that, by copying the messages that must survive
-     * to the state store and by deleting the copies that need not.
-     */
+    /** Returns whether the command helps to free space, and so must be accepted even when the log is full. */
     @Override
     public boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
-        byte kind = payload.hasRemaining() ? payload.get(payload.position()) : 0;
-        return kind == Command.Kind.TRIM_LOG.code()
-                || kind == Command.Kind.KEEP.code()
-                || kind == Command.Kind.SAVE.code()
-                || kind == Command.Kind.RELEASE_SAVED.code();
+        return payload.hasRemaining() && SPACE_FREEING_CODES.contains(payload.get(payload.position()));
     }
 
     private void onDiskFull(NoSpaceException failure) {

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.store;
 
+import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.StateMachine.CheckedFile;
 import io.argosy.raft.StateMachine.NoSpaceException;
 import io.argosy.raft.node.FatalErrorHandler;
@@ -12,9 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -73,6 +76,7 @@ public final class RocksStateStore implements StateStore {
             "It cannot be rebuilt from the log or from another replica: restore the data directory"
                     + " from a backup, or start with an empty one";
 
+    private static final Set<Family> CREATED_BY_FIRST_WRITE = Set.of(Family.SAVED, Family.HISTORY);
     private static final int BLOOM_BITS = 10;
     private static final int OPEN_FILES_MAX = 256;
 
@@ -115,7 +119,7 @@ public final class RocksStateStore implements StateStore {
     private volatile Runnable beforeFlush = () -> {};
 
     private RocksDB db;
-    /** The column families that exist. {@link Family#SAVED} may be missing. */
+    /** The column families that exist. Those that are {@link #CREATED_BY_FIRST_WRITE} may be missing. */
     private final Map<Family, ColumnFamilyHandle> handles = new ConcurrentHashMap<>();
     /**
      * Keeps a column family from being created during a flush or a checkpoint. Either would omit that family, and could
@@ -208,10 +212,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     private RocksDB openDatabase() throws RocksDBException {
-        boolean hasSaved = hasSavedMessagesFamily();
-        List<Family> families = Stream.of(Family.values())
-                .filter(family -> family != Family.SAVED || hasSaved)
-                .toList();
+        List<Family> families = familiesToOpen();
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions));
         families.forEach(family -> descriptors.add(descriptor(family)));
@@ -225,11 +226,16 @@ public final class RocksStateStore implements StateStore {
         return database;
     }
 
-    private boolean hasSavedMessagesFamily() throws RocksDBException {
+    private List<Family> familiesToOpen() throws RocksDBException {
         try (Options options = new Options()) {
-            byte[] name = descriptor(Family.SAVED).getName();
-            return RocksDB.listColumnFamilies(options, stateDirectory.path().toString()).stream()
-                    .anyMatch(found -> Arrays.equals(found, name));
+            List<String> existing = RocksDB.listColumnFamilies(
+                            options, stateDirectory.path().toString())
+                    .stream()
+                    .map(name -> new String(name, StandardCharsets.UTF_8))
+                    .toList();
+            return Stream.of(Family.values())
+                    .filter(family -> !CREATED_BY_FIRST_WRITE.contains(family) || existing.contains(family.label()))
+                    .toList();
         }
     }
 
@@ -782,10 +788,10 @@ public final class RocksStateStore implements StateStore {
         private final WriteBatch changes = new WriteBatch();
 
         /**
-         * The changes to {@link Family#SAVED} while that family does not exist. Creating it waits for the write, because
+         * The changes to families that do not exist yet. Creating one waits for the write, because
          * only a write may fail for lack of disk space and be retried.
          */
-        private final List<Change> deferredChanges = new ArrayList<>();
+        private final Map<Family, List<Change>> deferredChanges = new EnumMap<>(Family.class);
 
         private WriteBatch changes() {
             if (!changes.isOwningHandle()) {
@@ -817,7 +823,9 @@ public final class RocksStateStore implements StateStore {
                 if (handles.containsKey(family)) {
                     change.addTo(familyHandle(family));
                 } else {
-                    deferredChanges.add(change);
+                    deferredChanges
+                            .computeIfAbsent(family, absent -> new ArrayList<>())
+                            .add(change);
                 }
             } catch (RocksDBException e) {
                 throw new StateStoreException("batch rejected a change to " + family.label(), e);
@@ -826,18 +834,18 @@ public final class RocksStateStore implements StateStore {
             }
         }
 
-        /** Creates {@link Family#SAVED} if this batch is the first to change it. The caller holds the guard. */
+        /** Creates the families that this batch is the first to change. The caller holds the guard. */
         private void addDeferredChanges() throws RocksDBException {
-            if (deferredChanges.isEmpty()) {
-                return;
-            }
-            synchronized (familyCreationLock) {
-                if (!handles.containsKey(Family.SAVED)) {
-                    handles.put(Family.SAVED, db.createColumnFamily(descriptor(Family.SAVED)));
+            for (Map.Entry<Family, List<Change>> deferred : deferredChanges.entrySet()) {
+                Family family = deferred.getKey();
+                synchronized (familyCreationLock) {
+                    if (!handles.containsKey(family)) {
+                        handles.put(family, db.createColumnFamily(descriptor(family)));
+                    }
                 }
-            }
-            for (Change change : deferredChanges) {
-                change.addTo(familyHandle(Family.SAVED));
+                for (Change change : deferred.getValue()) {
+                    change.addTo(familyHandle(family));
+                }
             }
             deferredChanges.clear();
         }

@@ -31,7 +31,9 @@ public interface StateStore extends AutoCloseable {
          * Unread messages that were copied from the log before a trim. This family is created by its first write,
          * because versions before feature level 16 cannot open a store that has it.
          */
-        SAVED("saved");
+        SAVED("saved"),
+        /** The history files and their extents. This family is also created by its first write. */
+        HISTORY("history");
 
         private final String label;
 

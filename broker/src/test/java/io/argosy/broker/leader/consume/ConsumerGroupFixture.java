@@ -104,7 +104,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         loop),
                 ConsumeConfig.DEFAULT,
                 QueueMessageSource.of(
-                        leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages())),
+                        leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.queues())),
                 loop);
         leader.queues.addAppendListener(made::onAppended);
         loop.runUntilIdle();

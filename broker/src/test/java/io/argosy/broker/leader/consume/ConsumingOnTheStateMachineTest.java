@@ -194,7 +194,7 @@ class ConsumingOnTheStateMachineTest {
                             InstantSource.system()),
                     ConsumeConfig.DEFAULT,
                     state.queues(),
-                    new QueueReader(new MessageLog(raft::log), state.topics(), state.savedMessages()),
+                    new QueueReader(new MessageLog(raft::log), state.topics(), state.queues()),
                     new ConsumeLoopThread("consume", System::nanoTime, failures::add));
         }
 

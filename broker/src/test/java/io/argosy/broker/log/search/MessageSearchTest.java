@@ -14,6 +14,7 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.Seeds;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.TrimFixture;
+import io.argosy.broker.log.BloomFilter;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.log.search.MessageHistory.EventType;
 import io.argosy.broker.state.command.CancelPendingMessage;
@@ -147,7 +148,7 @@ class MessageSearchTest {
                 new MessageSearch.SearchSources(
                         leader.topics,
                         leader.queues,
-                        new QueueReader(messageLog, leader.topics, leader.state.savedMessages()),
+                        new QueueReader(messageLog, leader.topics, leader.state.queues()),
                         leader.pendingTable),
                 nanoClock);
     }

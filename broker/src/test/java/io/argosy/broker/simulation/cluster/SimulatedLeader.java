@@ -97,7 +97,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                         loop),
                 ConsumeConfig.DEFAULT,
                 replica.queues,
-                new QueueReader(replica.messageLog, replica.topics, replica.state.savedMessages()),
+                new QueueReader(replica.messageLog, replica.topics, replica.state.queues()),
                 loop);
         cluster = new BrokerGroupCluster(new BrokerGroupCluster.Dependencies(
                 this::route,

@@ -74,7 +74,7 @@ final class OffsetObserver {
         QueueReader reader = new QueueReader(
                 new MessageLog(process.log()::fullyCachedLog),
                 process.state().topics(),
-                process.state().savedMessages());
+                process.state().queues());
         List<StoredMessage> messages = new ArrayList<>();
         for (ConsecutiveMessageRange range :
                 process.state().queues().locate(topicId, queueId, from, (int) (end - from))) {

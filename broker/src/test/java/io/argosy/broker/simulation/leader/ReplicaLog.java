@@ -5,6 +5,7 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -392,6 +393,25 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public void scrub(long bytesPerSecond) {}
+
+    @Override
+    public CompletableFuture<Optional<ByteBuffer>> readPeerFile(
+            ReplicaId peer, String name, long position, int length) {
+        CompletableFuture<Optional<ByteBuffer>> response = new CompletableFuture<>();
+        Optional<BrokerProcess> source = process.simulation()
+                .reachableProcess(machine(), peer)
+                .filter(other -> !other.machine().isPaused());
+        Optional<ByteBuffer> bytes =
+                source.flatMap(other -> other.state().machine().sharedFiles().readForPeer(name, position, length));
+        process.runAfter(2 * group.networkDelayNanos(), () -> {
+            if (source.isPresent()) {
+                response.complete(bytes);
+            } else {
+                response.completeExceptionally(new IOException("replica " + peer + " is unreachable"));
+            }
+        });
+        return response;
+    }
 
     @Override
     public ScrubStatus scrubStatus() {

@@ -138,7 +138,7 @@ class QueueIndexTest {
         publish(0, 10, 3);
         publish(1, 10, 1);
         publish(0, 20, 2);
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages());
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.queues());
         List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 1, 3);
 
         String cached = texts(reader.read(TOPIC, 0, ranges, 1000).join());
@@ -160,7 +160,7 @@ class QueueIndexTest {
         QueueReader reader = new QueueReader(
                 new MessageLog(() -> countingProxy(LogReader.class, leader.raft.log(), "read", reads)),
                 leader.topics,
-                leader.state.savedMessages());
+                leader.state.queues());
 
         for (int offset = 0; offset < 9; offset += 3) {
             List<StoredMessage> messages = reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, offset, 3), 1000)
@@ -185,7 +185,7 @@ class QueueIndexTest {
         QueueReader reader = new QueueReader(
                 new MessageLog(() -> oversizedBufferReader(leader.raft.log(), buffers)),
                 leader.topics,
-                leader.state.savedMessages());
+                leader.state.queues());
 
         List<StoredMessage> response = new ArrayList<>();
         for (int offset = 0; offset < messages; offset++) {
@@ -229,7 +229,7 @@ class QueueIndexTest {
         publish(0, 20, 2);
         List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 0, 10);
         leader.raft.trim(2);
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages());
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.queues());
 
         assertThatThrownBy(() -> reader.read(TOPIC, 0, ranges, 1000).join())
                 .isInstanceOf(CompletionException.class)

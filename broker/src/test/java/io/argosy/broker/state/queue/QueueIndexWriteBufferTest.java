@@ -3,6 +3,7 @@ package io.argosy.broker.state.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
@@ -43,7 +44,7 @@ class QueueIndexWriteBufferTest {
         static Replica create(StateStore store, QueueIndexWriteBuffer.Limits limits) {
             FeatureLevel features = new FeatureLevel(store);
             TopicTable topics = new TopicTable(store);
-            QueueIndex queues = new QueueIndex(store, topics, limits);
+            QueueIndex queues = new QueueIndex(store, topics, HistoryDirectory.empty(), limits);
             CompactBatchApplier compact =
                     new CompactBatchApplier(store, topics, queues, new PendingMessageTable(store, features), features);
             return new Replica(store, queues, new BrokerStateMachine(store, List.of(topics, queues, compact)));

@@ -186,7 +186,7 @@ class RecordConversionTest {
     void largestBatchIsLoadedOnceForManySmallReads() throws IOException {
         long index = leader.commit(command(0, numbered(0xffff).codec(RecordCodec.ZSTD)));
         QueueReader reader = new QueueReader(
-                leader.messageLog, leader.topics, leader.state.savedMessages(), QueueReader.RECORD_CACHE_BYTES_MIN);
+                leader.messageLog, leader.topics, leader.state.queues(), QueueReader.RECORD_CACHE_BYTES_MIN);
 
         for (int offset : List.of(0, 32, 127, 128, 40_000, 255, 0xffff - 32)) {
             List<StoredMessage> messages = reader.read(
@@ -207,7 +207,7 @@ class RecordConversionTest {
         TestRecordBatch batch = TestRecordBatch.of("a", "x".repeat(10_000)).codec(RecordCodec.LZ4);
         leader.commit(command(0, batch));
         long index = leader.commit(command(1, batch));
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages(), 15_000);
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.queues(), 15_000);
         IntFunction<CompletableFuture<List<StoredMessage>>> read =
                 queue -> reader.read(TOPIC_ID, queue, leader.queues.locate(TOPIC_ID, queue, 0, 1), 1);
         read.apply(0).join();

@@ -40,6 +40,10 @@ import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.broker.state.history.AddHistoryFile;
+import io.argosy.broker.state.history.CommitHistoryFiles;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -309,6 +313,31 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("queues", save.queues().size());
                     yield TextFormatting.formatCount(save.count(), "unread message") + " of "
                             + TextFormatting.formatCount(save.queues().size(), "queue") + " saved in the state store";
+                }
+                case DELETE_BEFORE -> {
+                    int queues = DeleteBefore.decode(payload).offsets().size();
+                    body.put("queues", queues);
+                    yield "start offsets of " + TextFormatting.formatCount(queues, "queue") + " raised";
+                }
+                case ADD_FILE -> {
+                    AddHistoryFile add = AddHistoryFile.decode(payload);
+                    body.put("fileBytes", add.sizeBytes())
+                            .put("extents", add.extents().size());
+                    yield "history file with "
+                            + TextFormatting.formatCount(add.extents().size(), "extent") + " staged";
+                }
+                case COMMIT_FILES -> {
+                    CommitHistoryFiles commit = CommitHistoryFiles.decode(payload);
+                    body.put("movedIndex", commit.movedIndex())
+                            .put("files", commit.stagedIds().size())
+                            .put("retiredFiles", commit.retiredIds().size());
+                    yield "messages up to entry " + commit.movedIndex() + " are in history files; "
+                            + TextFormatting.formatCount(commit.stagedIds().size(), "new file");
+                }
+                case DROP_FILE -> {
+                    DropHistoryFile drop = DropHistoryFile.decode(payload);
+                    body.put("fileId", drop.fileId()).put("lost", drop.lost());
+                    yield "history file " + drop.fileId() + (drop.lost() ? " lost" : " dropped");
                 }
                 case RELEASE_SAVED -> {
                     ReleaseSavedMessages release = ReleaseSavedMessages.decode(payload);

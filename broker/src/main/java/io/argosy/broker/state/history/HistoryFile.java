@@ -1,0 +1,99 @@
+package io.argosy.broker.state.history;
+
+import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.command.CommandCodec;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What the replicated state records about one history file.
+ *
+ * @param commitIndex the log index of the command that made the file live; 0 while it is staged
+ * @param firstLogIndex the lowest log index of its messages
+ * @param lastLogIndex the highest log index of its messages
+ */
+public record HistoryFile(
+        HistoryFileName name,
+        State state,
+        long commitIndex,
+        int filterPosition,
+        long firstLogIndex,
+        long lastLogIndex,
+        List<TopicPart> topics) {
+
+    /** The package documentation lists the transitions. The order of the constants is stored. */
+    public enum State {
+        STAGED,
+        LIVE,
+        RETIRED,
+        LOST
+    }
+
+    /**
+     * One topic's messages in a file.
+     *
+     * @param fileBytes their share of the file's size
+     * @param logBytes the size that they had in the log
+     */
+    public record TopicPart(int topicId, long fileBytes, long logBytes) {}
+
+    static HistoryFile staged(long id, AddHistoryFile command) {
+        List<HistoryExtent> extents = command.extents();
+        Map<Integer, TopicPart> parts = new TreeMap<>();
+        for (HistoryExtent extent : extents) {
+            parts.merge(
+                    extent.topicId(),
+                    new TopicPart(extent.topicId(), extent.dataBytes() + extent.pageBytes(), extent.logBytes()),
+                    (a, b) -> new TopicPart(a.topicId, a.fileBytes + b.fileBytes, a.logBytes + b.logBytes));
+        }
+        return new HistoryFile(
+                new HistoryFileName(id, command.sizeBytes(), command.checksum()),
+                State.STAGED,
+                0,
+                command.filterPosition(),
+                extents.stream().mapToLong(HistoryExtent::firstLogIndex).min().orElse(0),
+                extents.stream().mapToLong(HistoryExtent::lastLogIndex).max().orElse(0),
+                List.copyOf(parts.values()));
+    }
+
+    public long id() {
+        return name.id();
+    }
+
+    /** Returns whether readers use the file's extents. */
+    public boolean hasLiveExtents() {
+        return state == State.LIVE || state == State.LOST;
+    }
+
+    HistoryFile with(State next, long nextCommitIndex) {
+        return new HistoryFile(name, next, nextCommitIndex, filterPosition, firstLogIndex, lastLogIndex, topics);
+    }
+
+    byte[] encode() {
+        ByteBuffer out = ByteBuffer.allocate(49 + 20 * topics.size())
+                .putLong(name.id())
+                .putInt(name.sizeBytes())
+                .putInt(name.checksum())
+                .put((byte) List.of(State.values()).indexOf(state))
+                .putLong(commitIndex)
+                .putInt(filterPosition)
+                .putLong(firstLogIndex)
+                .putLong(lastLogIndex)
+                .putInt(topics.size());
+        topics.forEach(part -> out.putInt(part.topicId).putLong(part.fileBytes).putLong(part.logBytes));
+        return out.array();
+    }
+
+    static HistoryFile decode(ByteBuffer in) {
+        return new HistoryFile(
+                new HistoryFileName(in.getLong(), in.getInt(), in.getInt()),
+                State.values()[in.get()],
+                in.getLong(),
+                in.getInt(),
+                in.getLong(),
+                in.getLong(),
+                CommandCodec.getList(in, () -> new TopicPart(in.getInt(), in.getLong(), in.getLong())));
+    }
+}

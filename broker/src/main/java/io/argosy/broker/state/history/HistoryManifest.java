@@ -1,0 +1,27 @@
+package io.argosy.broker.state.history;
+
+import io.argosy.broker.log.HistoryFileName;
+import java.util.List;
+import java.util.NavigableMap;
+
+/**
+ * The history files at one log index. Immutable.
+ *
+ * @param movedIndex the log index up to which all retained messages are in live files; 0 until the first job
+ * @param lastCommandIndex the log index of the last command that changed the manifest
+ * @param files the files by ID
+ */
+public record HistoryManifest(long movedIndex, long lastCommandIndex, NavigableMap<Long, HistoryFile> files) {
+
+    /** Returns the files in a state, by ascending ID. */
+    public List<HistoryFile> filesIn(HistoryFile.State state) {
+        return files.values().stream().filter(file -> file.state() == state).toList();
+    }
+
+    /** Returns whether the file will never be needed again. That is not known of a file that a later command adds. */
+    public boolean hasDropped(HistoryFileName name) {
+        HistoryFile file = files.get(name.id());
+        return name.id() <= lastCommandIndex
+                && (file == null || !file.name().equals(name) || file.state() == HistoryFile.State.LOST);
+    }
+}

@@ -1,0 +1,139 @@
+package io.argosy.broker.state.history;
+
+import io.argosy.broker.log.HistoryDirectory;
+import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.command.MarkLost;
+import io.argosy.broker.state.command.MessagePayload;
+import io.argosy.broker.state.history.HistoryTable.Located;
+import io.argosy.broker.state.store.LogIndexLruCache;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Reads history files, and verifies the checksum of every part. Thread-safe. Methods block on the disk, and throw {@link
+ * CorruptEntryException} if this replica lacks the file or its copy is corrupt.
+ */
+public final class HistoryReader {
+
+    private static final long PAGE_CACHE_BYTES = 8 << 20;
+    private static final int CACHE_OVERHEAD_BYTES = 160;
+
+    private record CachedPage(HistoryFileName file, HistoryPage page) {}
+
+    private final HistoryTable table;
+    private final HistoryDirectory directory;
+    private final LogIndexLruCache<CachedPage> pages =
+            new LogIndexLruCache<>(PAGE_CACHE_BYTES, cached -> cached.page.sizeBytes() + CACHE_OVERHEAD_BYTES);
+
+    public HistoryReader(HistoryTable table, HistoryDirectory directory) {
+        this.table = table;
+        this.directory = directory;
+    }
+
+    /** Returns the extent's ranges, encoded as a row of the queue index. The file must not be lost. */
+    public byte[] indexRanges(Located located) {
+        return page(located).indexRanges();
+    }
+
+    /** Returns the Bloom filter of a live file. */
+    public ByteBuffer filter(HistoryFile file) {
+        int length = file.name().sizeBytes() - file.filterPosition() - Integer.BYTES;
+        ByteBuffer bytes = directory.read(file.name(), file.filterPosition(), length + Integer.BYTES);
+        return verified(file, bytes.slice(0, length), bytes.getInt(length));
+    }
+
+    /**
+     * Reads consecutive rows with one disk read. The first holds {@code fromOffset}. Further rows follow while they begin below
+     * {@code toOffset} and fit into {@code bytesMax}. Their payloads share one buffer.
+     *
+     * @return no row if no live file holds the offset
+     */
+    public List<MessageRow> read(int topicId, int queueId, long fromOffset, long toOffset, long bytesMax) {
+        return withExtentAt(topicId, queueId, fromOffset, located -> read(located, fromOffset, toOffset, bytesMax))
+                .orElse(List.of());
+    }
+
+    /** Reads from the live extent that holds the offset, and looks again if its file is replaced meanwhile. */
+    public <T> Optional<T> withExtentAt(int topicId, int queueId, long offset, Function<Located, T> read) {
+        while (true) {
+            Optional<Located> located = table.extentAtOrAfter(topicId, queueId, offset)
+                    .filter(found -> found.extent().firstOffset() <= offset);
+            try {
+                return located.map(read);
+            } catch (CorruptEntryException e) {
+                HistoryFile file = located.orElseThrow().file();
+                if (file.equals(table.manifest().files().get(file.id()))) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private List<MessageRow> read(Located located, long fromOffset, long toOffset, long bytesMax) {
+        HistoryExtent extent = located.extent();
+        if (located.file().state() == HistoryFile.State.LOST) {
+            var lost = new MarkLost(extent.firstMillis(), extent.firstLogIndex(), extent.lastLogIndex());
+            return List.of(new MessageRow(
+                    extent.topicId(),
+                    extent.queueId(),
+                    extent.firstOffset(),
+                    extent.endOffset(),
+                    new MessagePayload(lost.encode(), 0)));
+        }
+        HistoryPage page = page(located);
+        int first = 0;
+        int position = page.dataPosition();
+        long offset = extent.firstOffset();
+        for (; offset + page.messageCount(first) <= fromOffset; first++) {
+            offset += page.messageCount(first);
+            position += page.length(first);
+        }
+        int end = first + 1;
+        int length = page.length(first);
+        long endOffset = offset + page.messageCount(first);
+        for (; end < page.rowCount() && endOffset < toOffset && length + page.length(end) <= bytesMax; end++) {
+            length += page.length(end);
+            endOffset += page.messageCount(end);
+        }
+        ByteBuffer data = directory.read(located.file().name(), position, length);
+        List<MessageRow> rows = new ArrayList<>(end - first);
+        for (int row = first, at = 0; row < end; at += page.length(row++)) {
+            ByteBuffer bytes = verified(located.file(), data.slice(at, page.length(row)), page.checksum(row));
+            rows.add(new MessageRow(
+                    extent.topicId(),
+                    extent.queueId(),
+                    offset,
+                    offset + page.messageCount(row),
+                    new MessagePayload(bytes, page.firstOrdinal(row))));
+            offset += page.messageCount(row);
+        }
+        return rows;
+    }
+
+    private HistoryPage page(Located located) {
+        HistoryFileName name = located.file().name();
+        HistoryExtent extent = located.extent();
+        long key = name.id() * HistoryFileWriter.FILE_BYTES_MAX + extent.pagePosition();
+        return pages.get(key)
+                .filter(cached -> cached.file.equals(name))
+                .map(CachedPage::page)
+                .orElseGet(() -> {
+                    ByteBuffer bytes = directory.read(name, extent.pagePosition(), extent.pageBytes());
+                    HistoryPage page = new HistoryPage(verified(located.file(), bytes, extent.pageChecksum()));
+                    pages.put(key, new CachedPage(name, page));
+                    return page;
+                });
+    }
+
+    private ByteBuffer verified(HistoryFile file, ByteBuffer bytes, int checksum) {
+        if (LogEntry.crcOf(bytes) != checksum) {
+            throw directory.markCorrupt(file.name(), "a part has a wrong checksum");
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,265 @@
+package io.argosy.broker.state.history;
+
+import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Command.Kind;
+import io.argosy.broker.state.history.HistoryFile.State;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Applies the commands for history files, and finds their extents. The applier thread writes; any thread may read. */
+public final class HistoryTable implements CommandApplier {
+
+    private static final byte[] MANIFEST_KEY = {'m'};
+    private static final char FILE_PREFIX = 'f';
+    private static final char COMMAND_PREFIX = 'a';
+
+    /** An extent and the file that holds it. */
+    public record Located(HistoryFile file, HistoryExtent extent) {}
+
+    private final StateStore store;
+    private final LongSupplier trimIndex;
+    private final Predicate<HistoryExtent> isRetained;
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.HISTORY);
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private volatile HistoryManifest visible;
+
+    /** The applier thread's view, which includes the command that is not written yet. */
+    private HistoryManifest applied;
+
+    /** @param isRetained tests whether an extent has a message at or above its queue's start offset */
+    public HistoryTable(StateStore store, LongSupplier trimIndex, Predicate<HistoryExtent> isRetained) {
+        this.store = store;
+        this.trimIndex = trimIndex;
+        this.isRetained = isRetained;
+        applied = load(store);
+        visible = applied;
+    }
+
+    private static HistoryManifest load(StateStore store) {
+        NavigableMap<Long, HistoryFile> files = new TreeMap<>();
+        store.scan(Family.HISTORY, key(FILE_PREFIX, 0), key(FILE_PREFIX, Long.MAX_VALUE), (key, value) -> {
+            HistoryFile file = HistoryFile.decode(ByteBuffer.wrap(value));
+            files.put(file.id(), file);
+            return true;
+        });
+        ByteBuffer row = ByteBuffer.wrap(store.get(Family.HISTORY, MANIFEST_KEY).orElseGet(() -> new byte[16]));
+        return new HistoryManifest(row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files));
+    }
+
+    /** Does not block. */
+    public HistoryManifest manifest() {
+        return visible;
+    }
+
+    /** Registers an action that runs on the applier thread after the manifest has changed. It must not block. */
+    public void onChange(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Returns a file's extents, sorted by queue and offset within each topic; none if the file was dropped. */
+    public List<HistoryExtent> extentsOf(long fileId) {
+        return store.get(Family.HISTORY, key(COMMAND_PREFIX, fileId))
+                .map(command -> AddHistoryFile.decode(ByteBuffer.wrap(command)).extents())
+                .orElse(List.of());
+    }
+
+    /** Returns the live extent that holds the offset, or else the queue's next one. */
+    public Optional<Located> extentAtOrAfter(int topicId, int queueId, long offset) {
+        return findFirst(topicId, queueId, offset, store::scan);
+    }
+
+    /** Returns the offset after the queue's last moved message; 0 if no file holds one. */
+    public long endOffset(int topicId, int queueId) {
+        return findFirst(topicId, queueId, 0, store::scanBackwards)
+                .map(last -> last.extent.endOffset())
+                .orElse(0L);
+    }
+
+    private interface Scan {
+        void run(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+    }
+
+    private Optional<Located> findFirst(int topicId, int queueId, long offset, Scan scan) {
+        // A commit and a drop between the two reads could hide both the old and the new extent.
+        for (HistoryManifest manifest = visible; !manifest.files().isEmpty(); manifest = visible) {
+            List<Located> found = new ArrayList<>(1);
+            scan.run(
+                    Family.HISTORY,
+                    extentKey(topicId, queueId, Math.min(offset, Long.MAX_VALUE - 1) + 1, 0),
+                    extentKey(topicId, queueId + 1, 0, 0),
+                    liveExtents(manifest, located -> !found.add(located)));
+            if (manifest == visible) {
+                return found.stream().findFirst();
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Visits a queue's extents that are live in the manifest, in offset order, until the visitor returns false. */
+    void visitExtents(HistoryManifest manifest, int topicId, int queueId, Predicate<Located> visitor) {
+        store.scan(
+                Family.HISTORY,
+                extentKey(topicId, queueId, 0, 0),
+                extentKey(topicId, queueId + 1, 0, 0),
+                liveExtents(manifest, visitor));
+    }
+
+    private static BiPredicate<byte[], byte[]> liveExtents(HistoryManifest manifest, Predicate<Located> visitor) {
+        return (key, value) -> {
+            HistoryFile file = manifest.files().get(ByteBuffer.wrap(key).getLong(key.length - Long.BYTES));
+            return file == null
+                    || !file.hasLiveExtents()
+                    || visitor.test(new Located(file, HistoryExtent.readFrom(ByteBuffer.wrap(value))));
+        };
+    }
+
+    @Override
+    public Set<Kind> kinds() {
+        return Set.of(Kind.ADD_FILE, Kind.COMMIT_FILES, Kind.DROP_FILE);
+    }
+
+    @Override
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        Kind kind = Command.kindOf(payload);
+        if (kind == Kind.ADD_FILE) {
+            return add(entry.index(), AddHistoryFile.decode(payload));
+        }
+        return kind == Kind.COMMIT_FILES
+                ? commit(entry.index(), CommitHistoryFiles.decode(payload))
+                : drop(entry.index(), DropHistoryFile.decode(payload));
+    }
+
+    private HistoryFileName add(long index, AddHistoryFile command) {
+        writes.put(key(COMMAND_PREFIX, index), command.encode().array());
+        for (HistoryExtent extent : command.extents()) {
+            writes.put(
+                    extentKey(extent, index),
+                    extent.writeTo(ByteBuffer.allocate(HistoryExtent.ENCODED_BYTES))
+                            .array());
+        }
+        HistoryFile file = HistoryFile.staged(index, command);
+        update(index, applied.movedIndex(), files -> put(files, file));
+        return file.name();
+    }
+
+    private boolean commit(long index, CommitHistoryFiles command) {
+        List<HistoryFile> staged = find(command.stagedIds(), State.STAGED);
+        List<HistoryFile> retired = find(command.retiredIds(), State.LIVE);
+        boolean isCurrent = command.expectedTrimIndex() == trimIndex.getAsLong()
+                && command.expectedMovedIndex() == applied.movedIndex()
+                && staged.size() == command.stagedIds().size()
+                && retired.size() == command.retiredIds().size();
+        if (isCurrent) {
+            update(index, command.movedIndex(), files -> {
+                staged.forEach(file -> put(files, file.with(State.LIVE, index)));
+                retired.forEach(file -> put(files, file.with(State.RETIRED, file.commitIndex())));
+            });
+        }
+        return isCurrent;
+    }
+
+    private List<HistoryFile> find(List<Long> ids, State state) {
+        return ids.stream()
+                .flatMap(id -> Stream.ofNullable(applied.files().get(id)))
+                .filter(file -> file.state() == state)
+                .toList();
+    }
+
+    private boolean drop(long index, DropHistoryFile command) {
+        HistoryFile file = applied.files().get(command.fileId());
+        if (file == null) {
+            return false;
+        }
+        if (command.lost() && file.hasLiveExtents()) {
+            update(index, applied.movedIndex(), files -> put(files, file.with(State.LOST, file.commitIndex())));
+            return true;
+        }
+        List<HistoryExtent> extents = extentsOf(file.id());
+        if (file.hasLiveExtents() && extents.stream().anyMatch(isRetained)) {
+            return false;
+        }
+        extents.forEach(extent -> writes.delete(extentKey(extent, file.id())));
+        writes.delete(key(COMMAND_PREFIX, file.id()));
+        writes.delete(key(FILE_PREFIX, file.id()));
+        update(index, applied.movedIndex(), files -> files.remove(file.id()));
+        return true;
+    }
+
+    private void put(Map<Long, HistoryFile> files, HistoryFile file) {
+        files.put(file.id(), file);
+        writes.put(key(FILE_PREFIX, file.id()), file.encode());
+    }
+
+    private void update(long index, long movedIndex, Consumer<Map<Long, HistoryFile>> change) {
+        NavigableMap<Long, HistoryFile> files = new TreeMap<>(applied.files());
+        change.accept(files);
+        applied = new HistoryManifest(movedIndex, index, Collections.unmodifiableNavigableMap(files));
+        writes.put(
+                MANIFEST_KEY,
+                ByteBuffer.allocate(16).putLong(movedIndex).putLong(index).array());
+    }
+
+    /** Later commands read the manifest as readers see it, and the extents from the store. */
+    @Override
+    public boolean endsBatch() {
+        return !writes.isEmpty();
+    }
+
+    @Override
+    public void writeChanges(StateStore.Batch batch) {
+        writes.drainTo(batch);
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // Comparing the files would take too long for every batch.
+    public void publishChanges() {
+        if (visible != applied) {
+            visible = applied;
+            listeners.forEach(Runnable::run);
+        }
+    }
+
+    @Override
+    public void reload(StateStore source) {
+        writes.clear();
+        applied = load(source);
+        publishChanges();
+    }
+
+    private static byte[] key(char prefix, long fileId) {
+        return ByteBuffer.allocate(9).put((byte) prefix).putLong(fileId).array();
+    }
+
+    private static byte[] extentKey(HistoryExtent extent, long fileId) {
+        return extentKey(extent.topicId(), extent.queueId(), extent.endOffset(), fileId);
+    }
+
+    private static byte[] extentKey(int topicId, int queueId, long endOffset, long fileId) {
+        return ByteBuffer.allocate(25)
+                .put((byte) 'e')
+                .putInt(topicId)
+                .putInt(queueId)
+                .putLong(endOffset)
+                .putLong(fileId)
+                .array();
+    }
+}

@@ -1,0 +1,52 @@
+/**
+ * Start offsets and history files (docs/adr/0086). Only a queue's start offset deletes messages. Before the log is trimmed, the
+ * leader moves the retained messages to immutable files, and the other replicas download these. The replicated state lists the
+ * files and their <i>extents</i>, each of which is consecutive messages of one queue. Applying a command never opens a file.
+ *
+ * <p>A retained message is in a live file if its log index is at most the <i>moved index</i>, and otherwise in the log.
+ *
+ * <pre>
+ * from     to       command       condition
+ * (none)   staged   ADD_FILE
+ * staged   live     COMMIT_FILES  the state is the one that the job has read; a majority has the file
+ * live     retired  COMMIT_FILES  the staged files replace it
+ * live     lost     DROP_FILE     a salvage could not read it; readers skip its messages
+ * any      (none)   DROP_FILE     a live or lost file must have no retained message
+ * </pre>
+ *
+ * <p>Numbers are big endian, with sizes in bytes. A file has these parts:
+ *
+ * <pre>
+ * header   "ARGH", version 1 (4)
+ * data     for each index range, a command that publishes its messages
+ * pages    for each extent: position of its data (4) and rows (2); for each row its messages (2), first ordinal (2),
+ *          length (4) and CRC-32C (4); then the index ranges, encoded as in a row of the queue index
+ * filter   a Bloom filter of the message IDs and keys, and its CRC-32C (4)
+ * </pre>
+ *
+ * <p>The commands, after the common header:
+ *
+ * <pre>
+ * DELETE_BEFORE  count (4); each: topic ID (4), queue ID (4), offset (8)
+ * ADD_FILE       size (4), CRC-32C (4), position of the filter (4), extents (4); each: the fields of HistoryExtent in order
+ * COMMIT_FILES   expected trim index (8), expected moved index (8), new moved index (8); staged and retired files, each as a
+ *                count (4) and IDs (8)
+ * DROP_FILE      ID (8), 1 if the file is lost (1)
+ * </pre>
+ *
+ * <p>The rows of the column family {@code HISTORY}:
+ *
+ * <pre>
+ * key                                                        value
+ * 'm'                                                        moved index (8), index of the last command with an effect (8)
+ * 'f', file ID (8)                                           HistoryFile
+ * 'a', file ID (8)                                           the ADD_FILE command
+ * 'e', topic ID (4), queue ID (4), end offset (8), file ID   HistoryExtent
+ * </pre>
+ *
+ * <p>Start offsets are in {@code META} under {@code start-offsets}, the topic ID (4) and the first of 64 queue IDs (4).
+ */
+@NullMarked
+package io.argosy.broker.state.history;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,78 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.history.MessageRow;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads the messages of one response that were copied out of the log, to history files or as saved messages. It reads several
+ * rows at a time. Not thread-safe.
+ */
+public final class MessageRowCursor {
+
+    private final QueueIndex queues;
+    private final int topicId;
+    private final int queueId;
+    private final long endOffset;
+    private final long bytesPerRead;
+
+    private List<MessageRow> rows = List.of();
+    private int nextIndex;
+    private long readBytes;
+
+    /** @param ranges the message ranges that the response may contain, in offset order */
+    public MessageRowCursor(
+            QueueIndex queues, int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesPerRead) {
+        this.queues = queues;
+        this.topicId = topicId;
+        this.queueId = queueId;
+        this.endOffset = ranges.isEmpty() ? 0 : ranges.get(ranges.size() - 1).endOffset();
+        this.bytesPerRead = bytesPerRead;
+    }
+
+    /** Returns whether the range is read from a copy instead of the log. Does not block. */
+    public boolean isCopied(ConsecutiveMessageRange range) {
+        return range.logIndex() <= queues.movedIndex()
+                || queues.savedMessages().contains(topicId, queueId, range.baseOffset());
+    }
+
+    /** Returns whether the range's row is read already, or would keep all reads together within the size of one. */
+    public boolean fitsIntoOneRead(ConsecutiveMessageRange range) {
+        return buffered(range).isPresent() || readBytes + range.sizeBytes() <= bytesPerRead;
+    }
+
+    /**
+     * Returns the range's row; empty if it is not copied or was deleted. Ask in offset order. May block on disk I/O.
+     *
+     * @throws CorruptEntryException if this replica has no intact copy of the history file
+     */
+    public Optional<MessageRow> rowOf(ConsecutiveMessageRange range) {
+        Optional<MessageRow> row = buffered(range);
+        if (row.isPresent() || !isCopied(range)) {
+            return row;
+        }
+        long bytesMax = bytesPerRead - readBytes % Math.max(1, bytesPerRead);
+        // Saved messages come first, because they are deleted only after they are in a history file.
+        rows = !queues.savedMessages().contains(topicId, queueId, range.baseOffset())
+                ? List.of()
+                : queues.savedMessages().read(topicId, queueId, range.baseOffset(), endOffset, bytesMax).stream()
+                        .map(saved -> new MessageRow(
+                                topicId, queueId, saved.firstOffset(), saved.endOffset(), saved.payload()))
+                        .toList();
+        if (rows.isEmpty()) {
+            rows = queues.historyReader().read(topicId, queueId, range.baseOffset(), endOffset, bytesMax);
+        }
+        rows.forEach(each -> readBytes += each.payload().sizeBytes());
+        nextIndex = 0;
+        return rows.stream().findFirst();
+    }
+
+    private Optional<MessageRow> buffered(ConsecutiveMessageRange range) {
+        for (; nextIndex < rows.size(); nextIndex++) {
+            if (rows.get(nextIndex).contains(topicId, queueId, range.baseOffset())) {
+                return Optional.of(rows.get(nextIndex));
+            }
+        }
+        return Optional.empty();
+    }
+}

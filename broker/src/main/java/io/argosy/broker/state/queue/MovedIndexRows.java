@@ -1,0 +1,103 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.HistoryReader;
+import io.argosy.broker.state.history.HistoryTable;
+import io.argosy.broker.state.history.HistoryTable.Located;
+import java.io.ByteArrayOutputStream;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+
+/** Presents the extents of history files as rows of the queue index. Thread-safe. */
+record MovedIndexRows(HistoryTable table, HistoryReader files) {
+
+    /** The largest count of a range. */
+    private static final int LOST_RANGE_MESSAGES_MAX = Character.MAX_VALUE;
+
+    /** The offsets [from, to). */
+    record Interval(long from, long to) {}
+
+    /** @throws CorruptEntryException if this replica has no intact copy of the file that holds the offset */
+    Optional<QueueIndexRow> rowAt(int topicId, int queueId, long offset) {
+        return files.withExtentAt(
+                topicId,
+                queueId,
+                offset,
+                located -> new QueueIndexRow(
+                        located.extent().firstOffset(),
+                        located.file().state() == HistoryFile.State.LOST
+                                ? lostRanges(located.extent())
+                                : files.indexRanges(located)));
+    }
+
+    /** Returns the first moved offset at or after the given one. */
+    OptionalLong firstOffsetFrom(int topicId, int queueId, long offset) {
+        return table.extentAtOrAfter(topicId, queueId, offset).stream()
+                .mapToLong(located -> Math.max(offset, located.extent().firstOffset()))
+                .findFirst();
+    }
+
+    /** Estimates a position without opening the file. Its log index and time are lower bounds. */
+    Optional<MessagePosition> estimatePosition(int topicId, int queueId, long offset) {
+        return table.extentAtOrAfter(topicId, queueId, offset)
+                .map(Located::extent)
+                .map(extent -> new MessagePosition(
+                        Math.max(offset, extent.firstOffset()),
+                        extent.firstOffset(),
+                        extent.firstLogIndex(),
+                        extent.firstMillis(),
+                        extent.queueBytesBefore() + (long) (extent.fractionBelow(offset) * extent.logBytes()),
+                        extent.logBytes() > 0));
+    }
+
+    /** Narrows a search with a monotonic predicate to one extent, or to the offsets in the log. Opens no file. */
+    Interval narrow(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
+        long from = low;
+        long to = high;
+        long unsearchedEnd = high;
+        for (long probe = low; from < unsearchedEnd; probe = from + (unsearchedEnd - from) / 2) {
+            HistoryExtent extent = table.extentAtOrAfter(topicId, queueId, probe)
+                    .map(Located::extent)
+                    .orElse(null);
+            if (extent == null) {
+                unsearchedEnd = probe;
+            } else if (passes.test(lastMessageOf(extent))) {
+                unsearchedEnd = Math.min(probe, extent.firstOffset());
+                to = Math.min(to, extent.endOffset());
+            } else {
+                from = extent.endOffset();
+            }
+        }
+        return new Interval(Math.min(from, high), to);
+    }
+
+    private static ConsecutiveMessageRange lastMessageOf(HistoryExtent extent) {
+        byte[] range = encode(
+                extent, extent.lastLogIndex(), extent.lastMillis(), 1, extent.queueBytesBefore() + extent.logBytes());
+        return ConsecutiveMessageRange.decode(extent.endOffset() - 1, 0, range);
+    }
+
+    private static byte[] lostRanges(HistoryExtent extent) {
+        ByteArrayOutputStream ranges = new ByteArrayOutputStream();
+        for (long left = extent.endOffset() - extent.firstOffset(); left > 0; left -= LOST_RANGE_MESSAGES_MAX) {
+            int count = (int) Math.min(left, LOST_RANGE_MESSAGES_MAX);
+            ranges.writeBytes(encode(
+                    extent,
+                    extent.lastLogIndex(),
+                    extent.lastMillis(),
+                    count,
+                    extent.queueBytesBefore() + extent.logBytes()));
+        }
+        return ranges.toByteArray();
+    }
+
+    private static byte[] encode(HistoryExtent extent, long logIndex, long millis, int count, long bytesBefore) {
+        return ConsecutiveMessageRange.withRecordTimes(
+                ConsecutiveMessageRange.encode(
+                        logIndex, 0, count, millis, TagHashes.NONE, TagHashes.NONE, 0, bytesBefore),
+                ConsecutiveMessageRange.NO_BATCH_TIME,
+                extent.highestRecordMillis());
+    }
+}
