@@ -10,6 +10,7 @@ import static io.argosy.broker.KafkaAdminClient.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.proto.v1.AdminCode;
@@ -134,6 +135,46 @@ final class KafkaAdminTest {
         assertThat(kafka.settings(resource("archive"))).containsEntry(RETENTION, month);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"-1", "9223372036854775807"})
+    void unlimitedRetentionIsNeitherTheDefaultNorLostByOtherChanges(String unlimited) throws Exception {
+        String name = "unlimited" + unlimited;
+        kafka.create(topic(name, 1).configs(Map.of(RETENTION, unlimited, "retention.bytes", "1000")), false)
+                .get();
+        assertThat(kafka.settings(resource(name)))
+                .containsEntry(RETENTION, "-1")
+                .containsEntry("retention.bytes", "1000");
+
+        kafka.set(name, Map.of("retention.bytes", "10"), false).get();
+        var stored = AdminCalls.describeTopic(cluster.admin(1), name).getTopic();
+        assertThat(stored.getOldRetentionBytes()).isEqualTo(1000);
+        assertThat(kafka.settings(resource(name))).containsEntry("retention.bytes", "10");
+
+        kafka.set(name, Map.of("retention.bytes", unlimited), false).get();
+        assertThat(kafka.settings(resource(name)))
+                .containsEntry(RETENTION, "-1")
+                .containsEntry("retention.bytes", "-1");
+    }
+
+    @Test
+    void unlimitedRetentionAndSizeLimitsNeedTheirFeatureLevel(@TempDir Path held) throws Exception {
+        try (var old = LocalCluster.startAtFeatureLevel(held, Feature.HISTORY_FILES.level() - 1);
+                var client = KafkaAdminClient.connect(old.broker(1))) {
+            client.create(topic("old", 1).configs(Map.of("retention.bytes", "-1")), false)
+                    .get();
+            client.set("old", Map.of("retention.bytes", "-1"), false).get();
+            for (var setting : List.of(Map.of(RETENTION, "-1"), Map.of("retention.bytes", "1000"))) {
+                for (boolean validateOnly : List.of(true, false)) {
+                    assertRejected(
+                            client.create(topic("new", 1).configs(setting), validateOnly),
+                            Errors.POLICY_VIOLATION,
+                            "level 21");
+                    assertRejected(client.set("old", setting, validateOnly), Errors.POLICY_VIOLATION, "level 21");
+                }
+            }
+        }
+    }
+
     @Test
     void validationChangesNothing() throws Exception {
         var settings = kafka.settings(resource("existing"));
@@ -162,9 +203,9 @@ final class KafkaAdminTest {
     @ParameterizedTest
     @CsvSource({
         "cleanup.policy, compact",
-        "retention.ms, -1",
+        "retention.ms, -2",
         "retention.ms, 0",
-        "retention.bytes, 1000",
+        "retention.bytes, 0",
         "max.message.bytes, 1000",
         "min.insync.replicas, 2",
         "remote.storage.enable, true",

@@ -41,9 +41,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                         name, BrokerGroupChooser.availableGroups(cluster.groups()))
                 .get(0)
                 .name();
-        targets.requireSupported(
-                FeatureLevelCheck.ofTopic(request.getType(), request.getTtlMillis(), request.getDedupWindowMillis()),
-                List.of(chosen));
+        targets.requireSupported(FeatureLevelCheck.of(request), List.of(chosen));
         CreateTopicResponse response =
                 targets.request(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
         awaitRoute(name, Map.of(chosen, response.getTopic().getQueueCount()));

@@ -5,9 +5,11 @@ import io.argosy.client.TopicOptions.WhenFull;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.protocol.SettingDefaults;
+import io.argosy.wire.protocol.TopicRetention;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -17,9 +19,11 @@ import java.util.stream.Stream;
  * @param brokerGroups the names of the broker groups that host the topic
  * @param queues the total number of queues, or the number of levels of a priority topic
  * @param messages the number of messages that can currently be read
+ * @param retention how long messages are kept; longer than any finite setting if the topic {@link #retainsForever}
  * @param reserveBytes the topic's reserve in each broker group; 0 if it has none
  * @param ttl the time to live of new messages that have none of their own
  * @param dedupWindow how long a message ID that the application chose is deduplicated; zero with older brokers
+ * @param retentionBytes the most bytes that each queue keeps; empty if there is no limit
  */
 public record TopicDescription(
         String name,
@@ -32,7 +36,36 @@ public record TopicDescription(
         WhenFull whenFull,
         long reserveBytes,
         Optional<Duration> ttl,
-        Duration dedupWindow) {
+        Duration dedupWindow,
+        OptionalLong retentionBytes) {
+
+    /** Creates the description of a topic without a size limit. */
+    public TopicDescription(
+            String name,
+            List<String> brokerGroups,
+            int queues,
+            long messages,
+            Duration retention,
+            TopicOptions.Type type,
+            Permission permission,
+            WhenFull whenFull,
+            long reserveBytes,
+            Optional<Duration> ttl,
+            Duration dedupWindow) {
+        this(
+                name,
+                brokerGroups,
+                queues,
+                messages,
+                retention,
+                type,
+                permission,
+                whenFull,
+                reserveBytes,
+                ttl,
+                dedupWindow,
+                OptionalLong.empty());
+    }
 
     /** Creates the description of a topic without a time to live, and with the default deduplication window. */
     public TopicDescription(
@@ -76,6 +109,11 @@ public record TopicDescription(
         brokerGroups = List.copyOf(brokerGroups);
     }
 
+    /** Returns whether the topic keeps its messages without a time limit. */
+    public boolean retainsForever() {
+        return retention.equals(TopicRetention.FOREVER);
+    }
+
     static TopicDescription of(String brokerGroup, TopicInfo topic, long messages) {
         return new TopicDescription(
                 topic.getName(),
@@ -100,7 +138,8 @@ public record TopicDescription(
                         : WhenFull.DELETE_OLDEST,
                 topic.getReserveBytes(),
                 Optional.of(Duration.ofMillis(topic.getTtlMillis())).filter(time -> !time.isZero()),
-                Duration.ofMillis(topic.getDedupWindowMillis()));
+                Duration.ofMillis(topic.getDedupWindowMillis()),
+                topic.getRetentionBytes() == 0 ? OptionalLong.empty() : OptionalLong.of(topic.getRetentionBytes()));
     }
 
     /**
@@ -121,6 +160,7 @@ public record TopicDescription(
                 whenFull,
                 reserveBytes,
                 ttl,
-                dedupWindow);
+                dedupWindow,
+                retentionBytes);
     }
 }

@@ -4,6 +4,7 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.protocol.TopicRetention;
 import java.time.Duration;
 
 /**
@@ -68,6 +69,27 @@ public final class TopicOptions {
         long millis =
                 Math.max(1, ArgumentChecks.requirePositive(time, "retention").toMillis());
         return new TopicOptions(request.toBuilder().setRetentionMillis(millis));
+    }
+
+    /** Keeps messages without a time limit. When storage is full, the topic rejects new messages instead of deleting any. */
+    public TopicOptions retainForever() {
+        return retention(TopicRetention.FOREVER);
+    }
+
+    /**
+     * Sets the most bytes that each queue keeps. A larger queue loses its oldest messages, even unconsumed ones. A
+     * reduction takes effect after one hour.
+     */
+    public TopicOptions retentionBytes(long bytes) {
+        if (bytes <= 0) {
+            throw new IllegalArgumentException("retentionBytes must be positive, but was " + bytes);
+        }
+        return new TopicOptions(request.toBuilder().setRetentionBytes(bytes));
+    }
+
+    /** Removes the {@link #retentionBytes size limit} of the topic's queues. */
+    public TopicOptions noRetentionBytes() {
+        return new TopicOptions(request.toBuilder().setRetentionBytes(0));
     }
 
     /** Sets the kind of messages that the topic accepts. */
@@ -138,6 +160,7 @@ public final class TopicOptions {
                 .setName(topic)
                 .setQueueCount(request.getQueueCount())
                 .setRetentionMillis(request.getRetentionMillis())
+                .setRetentionBytes(request.getRetentionBytes())
                 .setType(request.getType())
                 .setWhenFull(request.getWhenFull())
                 .setReserveBytes(request.getReserveBytes())

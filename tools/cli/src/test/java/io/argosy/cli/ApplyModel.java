@@ -23,8 +23,9 @@ import java.util.stream.Stream;
 final class ApplyModel {
 
     private static final JsonNode DEFAULTS = json("""
-            {'namespaces': {'reserve': 'none'},
-             'topics': {'type': 'normal', 'retention': '3d', 'when-full': 'delete-oldest', 'reserve': 'none',
+            {'namespaces': {'reserve': 'none', 'storage': 'none'},
+             'topics': {'type': 'normal', 'retention': '3d', 'retention-bytes': 'none',
+                        'when-full': 'delete-oldest', 'reserve': 'none',
                         'permission': 'read-write', 'ttl': 'none', 'dedup-window': '10m'},
              'groups': {'attempts': 'default', 'delays': 'default', 'keep-filters': 'default',
                         'if-all-fail': 'default', 'ack-timeout': 'default',

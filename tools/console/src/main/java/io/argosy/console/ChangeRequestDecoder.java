@@ -17,6 +17,7 @@ import io.argosy.admin.change.SettingValueParser;
 import io.argosy.admin.change.TransferLeadership;
 import io.argosy.admin.change.UndoDeletion;
 import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.SizeLimits;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.client.Compression;
@@ -63,11 +64,15 @@ final class ChangeRequestDecoder {
             Function<ChangeRequestDecoder, ClusterChange> decode) {}
 
     private static final List<Operation> OPERATIONS = List.of(
-            new Operation("topic create", 1, "--queues --type --ttl", ChangeRequestDecoder::decodeCreateTopic),
+            new Operation(
+                    "topic create",
+                    1,
+                    "--queues --type --ttl --retention --retention-bytes",
+                    ChangeRequestDecoder::decodeCreateTopic),
             new Operation(
                     "topic alter",
                     1,
-                    "--retention --ttl --dedup-window --unpin",
+                    "--retention --retention-bytes --ttl --dedup-window --unpin",
                     ChangeRequestDecoder::decodeAlterTopic),
             new Operation(
                     "topic undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.TOPIC)),
@@ -158,7 +163,8 @@ final class ChangeRequestDecoder {
                 resourceName(),
                 intOption("--queues"),
                 null,
-                null,
+                retentionOption(),
+                sizeLimitOption().orElse(0L),
                 WhenFull.WHEN_FULL_UNSPECIFIED,
                 0,
                 type,
@@ -171,7 +177,22 @@ final class ChangeRequestDecoder {
         var settings = AlterTopicRequest.newBuilder().setUnpin(hasFlag("--unpin"));
         option("--ttl").map(SettingValueParser::ttlMillis).ifPresent(settings::setTtlMillis);
         option("--dedup-window").map(SettingValueParser::dedupWindowMillis).ifPresent(settings::setDedupWindowMillis);
-        return AlterTopic.of(resourceName(), settings, "", durationOption("--retention"), false);
+        sizeLimitOption().ifPresent(settings::setRetentionBytes);
+        return AlterTopic.of(resourceName(), settings, "", retentionOption(), false);
+    }
+
+    private @Nullable Duration retentionOption() {
+        return option("--retention")
+                .map(text -> Durations.parseRetention(text)
+                        .orElseThrow(() -> invalidValue(
+                                "--retention", "a duration such as 500ms, 10s, 2m, 72h or 3d, or forever")))
+                .orElse(null);
+    }
+
+    private Optional<Long> sizeLimitOption() {
+        return option("--retention-bytes")
+                .map(text -> SizeLimits.parse(text)
+                        .orElseThrow(() -> invalidValue("--retention-bytes", SizeLimits.EXPECTED)));
     }
 
     private ClusterChange decodeAlterGroup() {

@@ -11,6 +11,7 @@ import io.argosy.admin.health.RetryBacklog;
 import io.argosy.admin.query.TopicUsage;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
+import io.argosy.wire.protocol.TopicRetention;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -104,7 +105,8 @@ final class PagedListJson {
                 .put("type", topic.firstBrokerGroupRow().type())
                 .put(
                         "retentionMillis",
-                        topic.firstBrokerGroupRow().topic().settings().getRetentionMillis())
+                        TopicRetention.toShownMillis(
+                                topic.firstBrokerGroupRow().topic().settings().getRetentionMillis()))
                 .put(
                         "reserveBytes",
                         topic.firstBrokerGroupRow().topic().settings().getReserveBytes());

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.admin;
 import com.google.protobuf.Message;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -109,6 +110,8 @@ public final class AdminResponses {
         RetentionGracePeriod old = nowMillis < topic.retentionGracePeriod().untilMillis()
                 ? topic.retentionGracePeriod()
                 : RetentionGracePeriod.NONE;
+        RetentionSizeLimit limit = topic.sizeLimit();
+        boolean limitIsPending = nowMillis < limit.graceUntilMillis();
         return TopicInfo.newBuilder()
                 .setName(topic.name())
                 .setTopicId(topic.topicId())
@@ -124,7 +127,14 @@ public final class AdminResponses {
                 .setPinned(topic.pinned())
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
+                .setRetentionBytes(zeroIfUnlimited(limit.bytes()))
+                .setOldRetentionBytes(limitIsPending ? zeroIfUnlimited(limit.previousBytes()) : 0)
+                .setOldRetentionBytesUntilMillis(limitIsPending ? limit.graceUntilMillis() : 0)
                 .build();
+    }
+
+    private static long zeroIfUnlimited(long bytes) {
+        return bytes == RetentionSizeLimit.UNLIMITED ? 0 : bytes;
     }
 
     /** Returns the page size for a requested limit, applying the default and the maximum. */

@@ -10,6 +10,7 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.ReplaceSettingsResponse;
+import io.argosy.wire.protocol.TopicRetention;
 import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Map;
@@ -155,10 +156,14 @@ final class AuditEventFormatter {
                         // Omit the request's timestamp, because the audit event has its own.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))
-                .map(field -> field.getKey().getName().replace('_', ' ')
-                        + ' '
-                        + truncate(formatValueOrList(field.getValue())))
+                .map(field -> formatField(field.getKey().getName().replace('_', ' '), field.getValue()))
                 .collect(Collectors.joining(", "));
+    }
+
+    private static String formatField(String name, Object value) {
+        return name.endsWith("retention millis") && value.equals(TopicRetention.FOREVER.toMillis())
+                ? name.replace("millis", "forever")
+                : name + ' ' + truncate(formatValueOrList(value));
     }
 
     private static String formatValueOrList(Object value) {

@@ -149,6 +149,8 @@ final class ChangeSimulation {
                         .setName(request.getName())
                         .setQueueCount(request.getLike().getQueueCount())
                         .setReserveBytes(request.getLike().getReserveBytes())
+                        .setRetentionMillis(request.getLike().getRetentionMillis())
+                        .setRetentionBytes(request.getLike().getRetentionBytes())
                         .setTypeValue(request.getLike().getTypeValue())
                         .setTtlMillis(request.getLike().getTtlMillis())
                         .setDedupWindowMillis(request.getLike().getDedupWindowMillis())
@@ -175,6 +177,8 @@ final class ChangeSimulation {
                 .orElse(FullLogPolicy.DELETE_OLDEST);
         var refuse = new RefuseBacklogAdmission(dependencies, caller, this::backlogs);
         Optional<String> problem = TopicHandler.findLimitViolation(request, current)
+                .or(() -> TopicRetentionChange.of(request)
+                        .problem(dependencies.state().features()))
                 .or(() -> TopicDeliveryChange.of(
                                 request.toBuilder().setQueueCount(queueCount).build(), current)
                         .problem(dependencies.state().features()))

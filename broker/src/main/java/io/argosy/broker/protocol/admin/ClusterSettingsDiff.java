@@ -105,6 +105,10 @@ public final class ClusterSettingsDiff {
             if (bytes != before.getNamespaceReservesOrDefault(namespace, 0)) {
                 changes.add("namespace " + namespace + " reserve bytes " + (bytes == 0 ? "none" : bytes));
             }
+            long limit = after.getNamespaceStorageLimitsOrDefault(namespace, 0);
+            if (limit != before.getNamespaceStorageLimitsOrDefault(namespace, 0)) {
+                changes.add("namespace " + namespace + " storage bytes " + (limit == 0 ? "none" : limit));
+            }
         }
         if (!before.getLockedKeysList().equals(after.getLockedKeysList())) {
             changes.add("key of the users' secrets");

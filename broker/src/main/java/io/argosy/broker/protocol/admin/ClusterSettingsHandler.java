@@ -39,6 +39,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .setReady(dependencies.state().features().isOn(Feature.CLUSTER_SETTINGS))
                 .setEnforcesTenantLimits(dependencies.state().features().isOn(Feature.TENANT_LIMITS))
                 .setEnforcesQueueQuotas(dependencies.state().features().isOn(Feature.QUEUE_QUOTAS))
+                .setEnforcesStorageLimits(dependencies.state().features().isOn(Feature.HISTORY_FILES))
                 .setEnforcesReserves(dependencies.state().features().isOn(Feature.RESERVES));
         dependencies
                 .state()
@@ -81,6 +82,10 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
             return;
         }
         if (ClusterSettingsValidator.addsReservedSpace(current(), next) && call.rejectIfDisabled(Feature.RESERVES)) {
+            return;
+        }
+        if (ClusterSettingsValidator.addsStorageLimits(current(), next)
+                && call.rejectIfDisabled(Feature.HISTORY_FILES)) {
             return;
         }
         // An older replica would ignore a permission whose name it rejects.

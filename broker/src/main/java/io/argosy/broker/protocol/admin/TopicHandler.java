@@ -13,6 +13,7 @@ import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicReserve;
@@ -111,7 +112,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 ResourceNames.topicNameError(request.getName()).or(() -> TopicLimits.validate(queueCount, retention));
         MessagePolicy policy =
                 TopicProtoConverter.toMessagePolicy(request.getTtlMillis(), request.getDedupWindowMillis());
+        var retained = new TopicRetentionChange(retention.toMillis(), request.getRetentionBytes());
         if (call.rejectIfInvalid(problem)
+                || retained.rejects(call)
                 || new TopicDeliveryChange(request.getName(), type, queueCount, policy).rejects(call)
                 || (isNewTopic(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), queueCount))) {
             return;
@@ -119,6 +122,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         boolean chosen = request.getRetentionMillis() != 0
                 || whenFull != FullLogPolicy.DELETE_OLDEST
                 || reserve.isPresent()
+                || retained.sizeLimit().isPresent()
                 || !policy.equals(MessagePolicy.NONE);
         long changedMillis =
                 chosen ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, clock.millis()) : 0;
@@ -131,7 +135,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 type,
                 changedMillis,
                 reserve,
-                policy);
+                policy,
+                retained.sizeLimit());
         call.propose(command, TopicCommandOutcome.class, this::toCreateTopicResponse);
     }
 
@@ -158,7 +163,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .or(() -> validateTopicExtension(request));
         TopicType type = TopicProtoConverter.toTopicType(like.getType()).orElse(TopicType.NORMAL);
         MessagePolicy policy = TopicProtoConverter.toMessagePolicy(like.getTtlMillis(), like.getDedupWindowMillis());
+        var retained = new TopicRetentionChange(retention.toMillis(), like.getRetentionBytes());
         if (call.rejectIfInvalid(problem)
+                || retained.rejects(call)
                 || request.getReadersList().stream()
                         .anyMatch(reader -> call.rejectIfUnsupportedGroupName(reader.getGroup()))
                 || new TopicDeliveryChange(request.getName(), type, like.getQueueCount(), policy).rejects(call)
@@ -190,7 +197,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 new ExtendTopicToBrokerGroup(
                         clock.millis(),
                         request.getName(),
-                        settings.withReserve(reserve).withMessagePolicy(policy),
+                        settings.withReserve(reserve).withMessagePolicy(policy).withSizeLimit(retained.sizeLimit()),
                         readers),
                 TopicCommandOutcome.class,
                 this::toCreateTopicResponse);
@@ -283,13 +290,18 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         Optional<TopicView> current = dependencies.topics().topic(request.getName());
-        if (TopicDeliveryChange.of(request, current).rejects(call)) {
+        TopicRetentionChange retained = TopicRetentionChange.of(request);
+        if (TopicDeliveryChange.of(request, current).rejects(call) || retained.rejects(call)) {
             return;
         }
         // At a lower feature level, the request can only contain the defaults, which must not be written.
         MessagePolicy policy = dependencies.state().features().isOn(Feature.MESSAGE_EXPIRY)
                 ? TopicProtoConverter.toMessagePolicy(request)
                 : MessagePolicy.NONE;
+        Optional<RetentionSizeLimit> sizeLimit =
+                request.hasRetentionBytes() && dependencies.state().features().isOn(Feature.HISTORY_FILES)
+                        ? retained.sizeLimit().or(() -> Optional.of(RetentionSizeLimit.NONE))
+                        : Optional.empty();
         boolean unpin = request.getUnpin() && dependencies.state().features().isOn(Feature.KAFKA_PROTOCOL);
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
@@ -302,6 +314,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                         OptionalInt.empty())
                 .withReserve(reserve)
                 .withMessagePolicy(policy)
+                .withSizeLimit(sizeLimit)
                 .withPinned(unpin ? Optional.of(false) : Optional.empty());
         if (!settings.hasOnlyFeatureLevel2Attributes() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
@@ -311,10 +324,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         long now = clock.millis();
-        RetentionGracePeriod old = retention.isEmpty() || request.getAtOnce() || !call.allReplicasSupportUndo()
-                ? RetentionGracePeriod.NONE
-                : RetentionGracePeriod.forAnHour(now);
-        long tooOld = old.equals(RetentionGracePeriod.NONE)
+        RetentionGracePeriod old =
+                (retention.isEmpty() && sizeLimit.isEmpty()) || request.getAtOnce() || !call.allReplicasSupportUndo()
+                        ? RetentionGracePeriod.NONE
+                        : RetentionGracePeriod.forAnHour(now);
+        long tooOld = retention.isEmpty() || old.equals(RetentionGracePeriod.NONE)
                 ? 0
                 : countMessagesStoredBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
         long changedMillis = call.settingsChangeMillis(request.getChangedMillis(), now);

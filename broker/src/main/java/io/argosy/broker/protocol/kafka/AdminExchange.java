@@ -13,6 +13,8 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
@@ -278,6 +280,16 @@ final class AdminExchange {
             case ADMIN_CODE_ALREADY_EXISTS -> KafkaError.TOPIC_ALREADY_EXISTS;
             default -> KafkaError.POLICY_VIOLATION;
         };
+    }
+
+    /** Describes a topic as its leader knows it. */
+    CompletableFuture<DescribeTopicResponse> describeOnLeader(BrokerGroup host, String topic) {
+        // A follower forwards this request only if it asks for something that the leader alone knows.
+        var request = DescribeTopicRequest.newBuilder()
+                .setName(topic)
+                .setWithClients(true)
+                .build();
+        return send(host, AdminGrpc.getDescribeTopicMethod(), request, AdminExchange::topicError);
     }
 
     /** Applies the quotas and limits to a new or changed topic, without changing anything. */

@@ -5,9 +5,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.protocol.kafka.TopicConfigs.Config;
-import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.broker.state.command.RetentionSizeLimit;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AlterTopicRequest;
-import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.List;
@@ -23,6 +23,9 @@ record ConfigAdminHandler(AdminExchange exchange) {
 
     /** The memory for the settings of one resource, with their synonyms. */
     private static final long DESCRIPTION_BYTES = 2048;
+
+    /** A topic's retention, in the values of the admin protocol. */
+    private record Retention(long millis, long bytes) {}
 
     CompletableFuture<DescribeConfigs.Response> describe(DescribeConfigs.Request request) {
         return exchange.withTopics(
@@ -55,27 +58,25 @@ record ConfigAdminHandler(AdminExchange exchange) {
         BrokerGroup host =
                 topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
         exchange.access.requireDescribe(exchange.call, Resource.TOPIC, name);
-        return exchange.configsIn(host).thenCombine(retentionMillis(host, name), TopicConfigs::ofTopic);
+        return exchange.configsIn(host)
+                .thenCombine(
+                        retentionOf(host, name),
+                        (configs, retention) -> configs.ofTopic(retention.millis, retention.bytes));
     }
 
     /** Asks the leader, because the lookup on a follower waits only for changes that affect routes. */
-    private CompletableFuture<Long> retentionMillis(BrokerGroup host, String topic) {
+    private CompletableFuture<Retention> retentionOf(BrokerGroup host, String name) {
         if (host.name().equals(exchange.services.group())
                 && exchange.services.leadership().view().isLeader()) {
-            return completedFuture(exchange.services
-                    .topics()
-                    .topic(topic)
-                    .orElseThrow(() -> TopicLookup.unknown(topic))
-                    .retention()
-                    .toMillis());
+            TopicView topic = exchange.services.topics().topic(name).orElseThrow(() -> TopicLookup.unknown(name));
+            long bytes = topic.sizeLimit().bytes();
+            return completedFuture(
+                    new Retention(topic.retention().toMillis(), bytes == RetentionSizeLimit.UNLIMITED ? 0 : bytes));
         }
-        // A follower forwards this request only if it asks for something that the leader alone knows.
-        var request = DescribeTopicRequest.newBuilder()
-                .setName(topic)
-                .setWithClients(true)
-                .build();
-        return exchange.send(host, AdminGrpc.getDescribeTopicMethod(), request, AdminExchange::topicError)
-                .thenApply(response -> response.getTopic().getRetentionMillis());
+        return exchange.describeOnLeader(host, name)
+                .thenApply(response -> new Retention(
+                        response.getTopic().getRetentionMillis(),
+                        response.getTopic().getRetentionBytes()));
     }
 
     /** Returns false for a topic, and throws unless the resource is otherwise a broker that the caller may describe here. */
@@ -167,15 +168,21 @@ record ConfigAdminHandler(AdminExchange exchange) {
             if (!validateOnly) {
                 update.logIgnored(name);
             }
-            if (update.retentionMillis().isEmpty() && !resetsOthers) {
+            var change = AlterTopicRequest.newBuilder().setName(name);
+            update.retentionMillis().ifPresent(change::setRetentionMillis);
+            if (update.retentionBytes().isPresent() || resetsOthers) {
+                change.setRetentionBytes(update.retentionBytes().orElse(0));
+            } else if (update.retentionMillis().isEmpty()) {
                 return completedFuture(EmptyResult.DONE);
             }
-            CompletableFuture<Long> retention = update.retentionMillis().isPresent()
-                    ? completedFuture(update.retentionMillis().getAsLong())
-                    : retentionMillis(host, name).thenApply(configs::retentionAfterOmission);
-            return retention.thenCompose(millis -> exchange.alterTopic(
-                            host, AlterTopicRequest.newBuilder().setName(name).setRetentionMillis(millis), validateOnly)
-                    .thenApply(done -> EmptyResult.DONE));
+            CompletableFuture<AlterTopicRequest.Builder> completed =
+                    update.retentionMillis().isEmpty() && resetsOthers
+                            ? retentionOf(host, name)
+                                    .thenApply(current ->
+                                            change.setRetentionMillis(configs.retentionAfterOmission(current.millis)))
+                            : completedFuture(change);
+            return completed.thenCompose(
+                    request -> exchange.alterTopic(host, request, validateOnly).thenApply(done -> EmptyResult.DONE));
         });
     }
 }

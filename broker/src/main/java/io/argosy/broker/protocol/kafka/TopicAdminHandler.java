@@ -95,6 +95,10 @@ record TopicAdminHandler(AdminExchange exchange) {
         if (retention != configs.defaultRetentionMillis()) {
             requireManage(name, "setting retention.ms");
         }
+        long sizeLimit = update.retentionBytes().orElse(0);
+        if (sizeLimit != 0) {
+            requireManage(name, "setting retention.bytes");
+        }
         Function<UUID, CreateTopics.Result> result = id -> new CreateTopics.Result(
                 name,
                 id,
@@ -102,18 +106,24 @@ record TopicAdminHandler(AdminExchange exchange) {
                 null,
                 count,
                 replicas,
-                configs.ofTopic(retention).stream()
+                configs.ofTopic(retention, sizeLimit).stream()
                         .map(config ->
                                 new CreateTopics.Config(config.name(), config.value(), false, config.source(), false))
                         .toList());
         if (validateOnly) {
             return exchange.validateTopic(
-                            host, AlterTopicRequest.newBuilder().setName(name).setQueueCount(count))
+                            host,
+                            AlterTopicRequest.newBuilder()
+                                    .setName(name)
+                                    .setQueueCount(count)
+                                    .setRetentionMillis(retention)
+                                    .setRetentionBytes(sizeLimit))
                     .thenApply(valid -> result.apply(NO_TOPIC_ID));
         }
         var creation = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(count)
+                .setRetentionBytes(sizeLimit)
                 .setRetentionMillis(update.retentionMillis().orElse(0));
         return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), AdminExchange::topicError)
                 .thenApply(created -> {

@@ -7,6 +7,7 @@ import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FlushMode;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.wire.protocol.TopicRetention;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -47,6 +48,7 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
     private static final byte LIST = 7;
 
     private static final String RETENTION = "retention.ms";
+    private static final String SIZE_LIMIT = "retention.bytes";
     private static final String CLEANUP_POLICY = "cleanup.policy";
     private static final String MIN_IN_SYNC = "min.insync.replicas";
 
@@ -96,8 +98,6 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
                     false,
                     "Argosy does not support Kafka's tiered storage"),
             new Config(
-                    "retention.bytes", "log.retention.bytes", LONG, -1, "all topics share one log and its size limit"),
-            new Config(
                     "unclean.leader.election.enable",
                     BOOLEAN,
                     false,
@@ -119,8 +119,11 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
     private static final Set<String> FLUSH = Set.of("flush.messages", "flush.ms");
     private static final Pattern NUMBER = Pattern.compile("\\d*+\\.\\d++|\\d++");
 
-    /** The effect of valid changes. */
-    record Update(OptionalLong retentionMillis, List<String> ignored) {
+    /** Applications write an unlimited retention in both ways. */
+    private static final Set<String> UNLIMITED = Set.of("-1", Long.toString(Long.MAX_VALUE));
+
+    /** The effect of valid changes, in the values of the admin protocol. */
+    record Update(OptionalLong retentionMillis, OptionalLong retentionBytes, List<String> ignored) {
         void logIgnored(String topic) {
             if (!ignored.isEmpty()) {
                 log.info(
@@ -140,7 +143,8 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
         long defaultMillis = defaultRetentionMillis();
         if (defaultMillis < currentMillis) {
             throw invalid("omitting retention.ms would shorten the retention to the default; add retention.ms="
-                    + currentMillis + " to keep it, or retention.ms=" + defaultMillis + " to shorten it");
+                    + TopicRetention.toShownMillis(currentMillis) + " to keep it, or retention.ms=" + defaultMillis
+                    + " to shorten it");
         }
         return defaultMillis;
     }
@@ -149,16 +153,23 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
         return (int) host.getMembersList().stream().filter(MemberInfo::getVoter).count() / 2 + 1;
     }
 
-    List<Config> ofTopic(long retentionMillis) {
+    List<Config> ofTopic(long retentionMillis, long retentionBytes) {
         List<Config> configs = new ArrayList<>(FIXED);
         configs.add(new Config(MIN_IN_SYNC, INT, majorityOf(host), "every write waits for a majority of the replicas"));
         configs.add(new Config(
                 RETENTION,
                 "log.retention.ms",
                 LONG,
-                Long.toString(retentionMillis),
+                Long.toString(TopicRetention.toShownMillis(retentionMillis)),
                 retentionMillis == defaultRetentionMillis() ? FROM_DEFAULT : FROM_TOPIC,
-                "how long records are kept while the log has space"));
+                "how long records are kept while storage has space; -1 keeps them forever"));
+        configs.add(new Config(
+                SIZE_LIMIT,
+                "log.retention.bytes",
+                LONG,
+                Long.toString(retentionBytes == 0 ? -1 : retentionBytes),
+                retentionBytes == 0 ? FROM_DEFAULT : FROM_TOPIC,
+                "the most bytes that a partition keeps; -1 is no limit"));
         return configs;
     }
 
@@ -186,7 +197,7 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
                                         INT,
                                         autoCreate.queueCount(),
                                         "the default number of partitions")),
-                        ofTopic(defaultRetentionMillis()).stream()
+                        ofTopic(defaultRetentionMillis(), 0).stream()
                                 .map(config ->
                                         new Config(config.brokerName, config.type, config.value, config.explanation)))
                 .toList();
@@ -217,23 +228,38 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
     /** @throws AdminRejection unless all changes are valid */
     Update parse(List<Change> changes) {
         OptionalLong retention = OptionalLong.empty();
+        OptionalLong sizeLimit = OptionalLong.empty();
         Set<String> ignored = new TreeSet<>();
         for (Change change : changes) {
             String name = change.name();
             String value = Objects.requireNonNullElse(change.value(), "").strip();
             if (change.configOperation() == DELETE) {
                 retention = name.equals(RETENTION) ? OptionalLong.of(defaultRetentionMillis()) : retention;
+                sizeLimit = name.equals(SIZE_LIMIT) ? OptionalLong.of(0) : sizeLimit;
             } else if (change.configOperation() != SET && !name.equals(CLEANUP_POLICY)) {
                 throw invalid(name + " is not a list, so it can only be set or deleted");
             } else if (change.configOperation() == SUBTRACT) {
                 requireFixedValue(name, value.contains("delete") ? "" : "delete");
             } else if (name.equals(RETENTION)) {
-                retention = OptionalLong.of(number(
-                        name,
-                        value,
-                        TopicLimits.RETENTION_MIN.toMillis(),
-                        TopicLimits.RETENTION_MAX.toMillis(),
-                        "neither purging a topic nor unlimited retention is supported"));
+                retention = OptionalLong.of(
+                        UNLIMITED.contains(value)
+                                ? TopicRetention.FOREVER.toMillis()
+                                : number(
+                                        name,
+                                        value,
+                                        TopicLimits.RETENTION_MIN.toMillis(),
+                                        TopicLimits.RETENTION_MAX.toMillis(),
+                                        "use -1 to keep records forever, or DeleteRecords to purge a topic"));
+            } else if (name.equals(SIZE_LIMIT)) {
+                sizeLimit = OptionalLong.of(
+                        UNLIMITED.contains(value)
+                                ? 0
+                                : number(
+                                        name,
+                                        value,
+                                        1,
+                                        TopicRetention.LIMIT_BYTES_MAX,
+                                        "use -1 for no limit, or DeleteRecords to purge a topic"));
             } else if (name.equals(MIN_IN_SYNC)) {
                 number(name, value, 1, majorityOf(host), "every write waits for a majority of the replicas");
             } else if (FLUSH.contains(name) && host.getFlush() == FlushMode.FLUSH_MODE_ASYNC) {
@@ -247,7 +273,7 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
                 throw invalid(name + " must be a number of at least 0");
             }
         }
-        return new Update(retention, List.copyOf(ignored));
+        return new Update(retention, sizeLimit, List.copyOf(ignored));
     }
 
     private static void requireFixedValue(String name, String value) {

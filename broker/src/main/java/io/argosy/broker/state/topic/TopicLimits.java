@@ -48,8 +48,8 @@ public final class TopicLimits {
         if (queueCount < QUEUES_MIN || queueCount > QUEUES_MAX) {
             return Optional.of("a topic must have " + QUEUES_MIN + " to " + QUEUES_MAX + " queues, not " + queueCount);
         }
-        if (retention.compareTo(RETENTION_MIN) < 0 || retention.compareTo(RETENTION_MAX) > 0) {
-            return Optional.of("retention must be 1m to 3660d, not "
+        if (!retention.equals(RETENTION_FOREVER) && isOutside(Optional.of(retention), RETENTION_MIN, RETENTION_MAX)) {
+            return Optional.of("retention must be 1m to 3660d or forever, not "
                     + (retention.toMillisPart() == 0 ? retention.toSeconds() + "s" : retention.toMillis() + "ms"));
         }
         return Optional.empty();

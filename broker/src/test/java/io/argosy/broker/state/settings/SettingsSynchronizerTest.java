@@ -18,6 +18,8 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicReserve;
@@ -28,6 +30,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -126,6 +129,51 @@ class SettingsSynchronizerTest {
         ConsumerGroupSettings consumerGroupSettings() {
             return state.consumerGroups().settings("g");
         }
+    }
+
+    private static ConfigureTopic sizeLimitChange(long nowMillis, long bytes, RetentionGracePeriod grace) {
+        return new ConfigureTopic(
+                nowMillis,
+                "t",
+                retentionSettings(Optional.empty(), Optional.of(TopicLimits.RETENTION_FOREVER))
+                        .withSizeLimit(Optional.of(RetentionSizeLimit.of(bytes)))
+                        .withRetentionGracePeriod(grace)
+                        .withChangeTime(nowMillis));
+    }
+
+    @Test
+    void foreverAndTheSizeLimitReachABrokerGroupOnceItSupportsThem() {
+        otherGroup.level = Feature.HISTORY_FILES.level() - 1;
+        firstGroup.apply(sizeLimitChange(NOW, 500, RetentionGracePeriod.NONE));
+        syncBothWays();
+        assertThat(otherGroup.topic().retention()).isEqualTo(TopicLimits.RETENTION_MAX);
+        assertThat(otherGroup.topic().sizeLimit()).isEqualTo(RetentionSizeLimit.NONE);
+
+        otherGroup.level++;
+        syncBothWays();
+        assertThat(otherGroup.topic().clusterWideSettings())
+                .isEqualTo(firstGroup.topic().clusterWideSettings());
+        assertThat(otherGroup.topic().retainsForever()).isTrue();
+        assertThat(otherGroup.topic().retentionBytesAt(NOW)).isEqualTo(Long.MAX_VALUE);
+        assertThat(otherGroup
+                        .topic()
+                        .retentionBytesAt(RetentionGracePeriod.forAnHour(NOW).untilMillis()))
+                .isEqualTo(500);
+    }
+
+    @Test
+    void onlyALowerSizeLimitWaitsAndARetryDoesNotProlongTheWait() {
+        RetentionGracePeriod grace = RetentionGracePeriod.forAnHour(NOW);
+        firstGroup.apply(sizeLimitChange(NOW, 500, RetentionGracePeriod.NONE));
+        firstGroup.apply(sizeLimitChange(NOW, 100, grace));
+        firstGroup.apply(sizeLimitChange(NOW + 9, 100, RetentionGracePeriod.forAnHour(NOW + 9)));
+        TopicView restarted =
+                ReplicatedState.of(firstGroup.store).topics().topic("t").orElseThrow();
+        assertThat(restarted.retentionBytesAt(grace.untilMillis() - 1)).isEqualTo(500);
+        assertThat(restarted.retentionBytesAt(grace.untilMillis())).isEqualTo(100);
+
+        firstGroup.apply(sizeLimitChange(NOW + 9, 900, grace));
+        assertThat(firstGroup.topic().retentionBytesAt(NOW + 9)).isEqualTo(900);
     }
 
     @Test

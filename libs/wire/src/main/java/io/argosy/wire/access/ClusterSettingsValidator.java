@@ -5,6 +5,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.TopicRetention;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,10 @@ public final class ClusterSettingsValidator {
         if (settings.getNamespaceReservesMap().values().stream().anyMatch(bytes -> bytes <= 0)) {
             return Optional.of("the reserve of a namespace must be a positive size");
         }
+        if (settings.getNamespaceStorageLimitsMap().values().stream()
+                .anyMatch(bytes -> bytes <= 0 || bytes > TopicRetention.LIMIT_BYTES_MAX)) {
+            return Optional.of("the storage limit of a namespace must be 1B to 1024TiB");
+        }
         if (settings.getAccess() == AccessMode.ACCESS_MODE_ON
                 && settings.getUsersList().stream().noneMatch(user -> user.getSuperuser() && !user.getDisabled())) {
             return Optional.of("with access control on there must be a superuser that is not disabled");
@@ -95,6 +100,13 @@ public final class ClusterSettingsValidator {
         return !before.getNamespaceReservesMap()
                 .entrySet()
                 .containsAll(next.getNamespaceReservesMap().entrySet());
+    }
+
+    /** Returns whether the new settings add or change the storage limit of a namespace, which needs feature level 21. */
+    public static boolean addsStorageLimits(ClusterSettings before, ClusterSettings next) {
+        return !before.getNamespaceStorageLimitsMap()
+                .entrySet()
+                .containsAll(next.getNamespaceStorageLimitsMap().entrySet());
     }
 
     /**

@@ -243,7 +243,7 @@ final class ClusterSettingsPlanner {
 
         List<String> namespaces = new ArrayList<>(settings.getNamespacesList());
         namespaces.removeAll(namespacesToDelete);
-        namespacesToDelete.forEach(settings::removeNamespaceReserves);
+        namespacesToDelete.forEach(name -> NamespaceCommand.removeLimits(settings, name));
         settings.clearNamespaces().addAllNamespaces(namespaces);
         plan.desired().resources(NAMESPACES).forEach((name, desired) -> {
             if (!namespaces.contains(name)) {

@@ -71,13 +71,23 @@ final class ConfigSchema {
             "namespaces",
             "namespace",
             Namespaces::nameProblem,
-            List.of(Setting.requiringFeature(
-                    Feature.RESERVES,
-                    Setting.of(
-                            "reserve",
-                            ValueType.RESERVED_SPACE,
-                            entry -> entry.settings.getNamespaceReservesOrDefault(entry.name, 0),
-                            (entry, bytes) -> NamespaceCommand.setReservedSpace(entry.settings, entry.name, bytes)))));
+            List.of(
+                    Setting.requiringFeature(
+                            Feature.RESERVES,
+                            Setting.of(
+                                    "reserve",
+                                    ValueType.RESERVED_SPACE,
+                                    entry -> entry.settings.getNamespaceReservesOrDefault(entry.name, 0),
+                                    (entry, bytes) ->
+                                            NamespaceCommand.setReservedSpace(entry.settings, entry.name, bytes))),
+                    Setting.requiringFeature(
+                            Feature.HISTORY_FILES,
+                            Setting.of(
+                                    "storage",
+                                    ValueType.SIZE_LIMIT,
+                                    entry -> entry.settings.getNamespaceStorageLimitsOrDefault(entry.name, 0),
+                                    (entry, bytes) ->
+                                            NamespaceCommand.setStorageLimit(entry.settings, entry.name, bytes)))));
 
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUE_COUNT_SETTING = Setting.optional(
             "queues",
@@ -131,9 +141,16 @@ final class ConfigSchema {
                     TOPIC_TYPE_SETTING,
                     Setting.optional(
                             "retention",
-                            ValueType.duration(TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX),
+                            ValueType.RETENTION,
                             topic -> emptyIfZero(topic.settings().getRetentionMillis()),
                             AlterTopicRequest.Builder::setRetentionMillis),
+                    Setting.requiringFeature(
+                            Feature.HISTORY_FILES,
+                            Setting.of(
+                                    "retention-bytes",
+                                    ValueType.SIZE_LIMIT,
+                                    topic -> topic.settings().getRetentionBytes(),
+                                    AlterTopicRequest.Builder::setRetentionBytes)),
                     Setting.of(
                             "when-full",
                             ValueType.oneOf(WhenFull.class, "WHEN_FULL_"),

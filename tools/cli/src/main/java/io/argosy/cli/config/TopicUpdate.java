@@ -95,6 +95,12 @@ record TopicUpdate(
     private static PlannedChange plannedAlteration(SpreadTopicRequest spread, AlterTopicRequest alter) {
         TopicInfo.Builder like = spread.getLike().toBuilder().clearType();
         like.setQueueCount(Math.max(like.getQueueCount(), alter.getQueueCount()));
+        if (alter.getRetentionMillis() != 0) {
+            like.setRetentionMillis(alter.getRetentionMillis());
+        }
+        if (alter.hasRetentionBytes()) {
+            like.setRetentionBytes(alter.getRetentionBytes());
+        }
         if (alter.hasReserveBytes()) {
             like.setReserveBytes(alter.getReserveBytes());
         }
@@ -162,6 +168,7 @@ record TopicUpdate(
                         queues == 0 ? null : queues,
                         hostingBrokerGroups.size(),
                         retentionMillis == 0 ? null : Duration.ofMillis(retentionMillis),
+                        settings.getRetentionBytes(),
                         settings.getWhenFull(),
                         settings.getReserveBytes(),
                         settings.getType(),

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.SizeLimits;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.basics.ReserveConverter;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
@@ -55,6 +57,20 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
     /** The size of a reserve in bytes. The word "none" is stored as 0. */
     static final ValueType<Long> RESERVED_SPACE =
             scalar(ReserveConverter::parse, bytes -> TextNode.valueOf(ReserveConverter.format(bytes)));
+
+    /** A size limit in bytes. The word "none" is stored as 0. */
+    static final ValueType<Long> SIZE_LIMIT = scalar(
+            text -> SizeLimits.parse(text).orElseThrow(() -> invalidValueError(text, SizeLimits.EXPECTED)),
+            bytes -> TextNode.valueOf(SizeLimits.format(bytes)));
+
+    /** A retention period in milliseconds, which may be written as "forever". */
+    static final ValueType<Long> RETENTION = scalar(
+            text -> Durations.parseRetention(text)
+                    .filter(TopicLimits.RETENTION_FOREVER::equals)
+                    .map(Duration::toMillis)
+                    .orElseGet(() ->
+                            parseDuration(text, TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX, ", or forever")),
+            millis -> TextNode.valueOf(Durations.format(millis)));
 
     /** A sorted set of names. */
     static final ValueType<List<String>> NAMES = new ValueType<>(

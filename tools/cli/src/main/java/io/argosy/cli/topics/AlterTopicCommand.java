@@ -2,11 +2,13 @@ package io.argosy.cli.topics;
 
 import io.argosy.admin.change.AlterTopic;
 import io.argosy.admin.change.ClusterChange;
+import io.argosy.cli.basics.SizeLimitConverter;
 import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,6 +25,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "argosy topic alter orders --retention 7d",
+            "argosy topic alter orders --retention forever --retention-bytes 10GiB",
             "argosy topic alter orders --queues +4",
             "argosy topic alter orders --when-full refuse --reserve 2GiB"
         })
@@ -34,14 +37,24 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     @Option(
             names = "--retention",
             paramLabel = "DURATION",
-            description = "Retention period, from 1m to 3660d. If you shorten the period, the change takes effect"
-                    + " after one hour, so that you can undo a mistake")
+            converter = TopicOptionConverters.RetentionConverter.class,
+            description =
+                    "Retention period, from 1m to 3660d, or 'forever'. If you shorten the period, the change takes effect"
+                            + " after one hour, so that you can undo a mistake")
     private @Nullable Duration retention;
 
     @Option(
+            names = "--retention-bytes",
+            paramLabel = "SIZE",
+            converter = SizeLimitConverter.class,
+            description = "Size limit of each queue, such as 10GiB, or 'none'. A queue above the limit loses its oldest"
+                    + " messages, even unread ones. A lower limit takes effect after one hour")
+    private @Nullable Long retentionBytes;
+
+    @Option(
             names = "--immediately",
-            description = "Apply a shorter --retention immediately instead of after one hour. Messages that are"
-                    + " deleted as a result cannot be restored")
+            description = "Apply a shorter --retention or a lower --retention-bytes immediately instead of after one"
+                    + " hour. Messages that are deleted as a result cannot be restored")
     private boolean immediately;
 
     @Option(
@@ -93,6 +106,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
                 .setType(type)
                 .setUnpin(unpin)
                 .setPermission(permission);
+        Optional.ofNullable(retentionBytes).ifPresent(settings::setRetentionBytes);
         reserve.bytes().ifPresent(settings::setReserveBytes);
         messages.ttlMillis().ifPresent(settings::setTtlMillis);
         messages.dedupWindowMillis().ifPresent(settings::setDedupWindowMillis);

@@ -65,8 +65,7 @@ public final class TopicBrokerGroupSpreader {
         SpreadTopicRequest request = buildRequest(admin, fanOut, topic, hosts, queues);
         TopicInfo like = request.getLike();
         CommandFailure.rejectIfPresent(reasonNotToSpread(like));
-        admin.requireSupported(
-                FeatureLevelCheck.ofTopic(like.getType(), like.getTtlMillis(), like.getDedupWindowMillis()), targets);
+        admin.requireSupported(FeatureLevelCheck.of(like), targets);
         return send(admin, fanOut, request, targets);
     }
 

@@ -8,6 +8,7 @@ import io.argosy.admin.query.DescribeTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.basics.SizeLimitConverter;
 import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
@@ -69,10 +70,20 @@ public final class TopicCommand extends ParentCommand {
         @Option(
                 names = "--retention",
                 paramLabel = "DURATION",
-                description = "Retention period, from 1m to 3660d (default: the broker setting topic.retention)."
-                        + " Messages are kept for this long, whether or not they have been read. If the log is full,"
-                        + " the oldest messages are deleted earlier; see --when-full and --reserve")
+                converter = TopicOptionConverters.RetentionConverter.class,
+                description = "Retention period, from 1m to 3660d, or 'forever' (default: the broker setting"
+                        + " topic.retention). Messages are kept for this long, whether or not they have been read. If"
+                        + " storage is full, the largest topics lose their oldest messages earlier, but a 'forever' topic"
+                        + " rejects sends instead; see --when-full and --reserve")
         private @Nullable Duration retention;
+
+        @Option(
+                names = "--retention-bytes",
+                paramLabel = "SIZE",
+                converter = SizeLimitConverter.class,
+                description = "Size limit of each queue, such as 10GiB, or 'none' (default). A queue above the limit"
+                        + " loses its oldest messages, even unread ones")
+        private long retentionBytes;
 
         @Mixin
         private final FullLogPolicyOption whenFull = new FullLogPolicyOption();
@@ -105,6 +116,7 @@ public final class TopicCommand extends ParentCommand {
                     queues,
                     brokerGroupCount,
                     retention,
+                    retentionBytes,
                     whenFull.policy(),
                     reserve.bytes().orElse(0L),
                     type,

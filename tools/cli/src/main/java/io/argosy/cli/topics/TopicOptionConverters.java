@@ -1,8 +1,10 @@
 package io.argosy.cli.topics;
 
+import io.argosy.admin.format.Durations;
 import io.argosy.broker.api.UnsupportedFeatures;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -17,6 +19,15 @@ final class TopicOptionConverters {
     private static final String PERMISSION_PREFIX = "TOPIC_PERMISSION_";
 
     private TopicOptionConverters() {}
+
+    static final class RetentionConverter implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) {
+            return Durations.parseRetention(text)
+                    .orElseThrow(() -> new TypeConversionException(
+                            "'" + text + "' is not a duration such as 500ms, 10s, 2m, 72h or 3d, or forever"));
+        }
+    }
 
     private static String label(Enum<?> value, String prefix) {
         return value.name().substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');

@@ -322,6 +322,9 @@ public final class ClusterSettingsEditor {
             if (!part.response.getEnforcesReserves() && ClusterSettingsValidator.addsReservedSpace(before, next)) {
                 throw featureLevelFailure("the reserve of a namespace needs", Feature.RESERVES, part);
             }
+            if (!part.response.getEnforcesStorageLimits() && ClusterSettingsValidator.addsStorageLimits(before, next)) {
+                throw featureLevelFailure("the storage limit of a namespace needs", Feature.HISTORY_FILES, part);
+            }
         }
     }
 

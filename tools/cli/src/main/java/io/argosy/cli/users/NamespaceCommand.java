@@ -4,11 +4,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.SizeLimits;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.basics.ReserveConverter;
+import io.argosy.cli.basics.SizeLimitConverter;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.ClientInfo;
@@ -18,6 +21,7 @@ import io.argosy.wire.name.Namespaces;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -52,6 +56,10 @@ public final class NamespaceCommand extends ParentCommand {
     private static final String RESERVE_HELP = "Limit for the sum of the reserves of the namespace's topics in each"
             + " broker group, such as 4GiB, or 'none'. With a limit, users who manage these topics can set"
             + " their reserves. Without one, that also needs the permission to manage the cluster";
+
+    private static final String STORAGE_HELP = "Limit for the bytes that all topics of the namespace keep in each"
+            + " broker group, such as 100GiB, or 'none'. At the limit, the namespace's topics lose their oldest"
+            + " messages, or reject sends if they must keep them";
 
     static final class NamespaceArguments {
 
@@ -124,6 +132,13 @@ public final class NamespaceCommand extends ParentCommand {
                 description = RESERVE_HELP)
         private @Nullable Long reserveBytes;
 
+        @Option(
+                names = "--storage",
+                paramLabel = "SIZE",
+                converter = SizeLimitConverter.class,
+                description = STORAGE_HELP)
+        private @Nullable Long storageBytes;
+
         @Override
         public void run() {
             CommandFailure.throwUsageErrorIf(Namespaces.nameProblem(arguments.name));
@@ -138,11 +153,14 @@ public final class NamespaceCommand extends ParentCommand {
                 }
                 editor.change(draft -> {
                     if (!draft.settings.getNamespacesList().contains(arguments.name)) {
-                        // An older CLI may have deleted a namespace of this name without removing its reserve.
-                        draft.settings.addNamespaces(arguments.name).removeNamespaceReserves(arguments.name);
+                        // An older CLI may have deleted a namespace of this name without removing its limits.
+                        removeLimits(draft.settings.addNamespaces(arguments.name), arguments.name);
                     }
                     if (bytes != null) {
                         setReservedSpace(draft.settings, arguments.name, bytes);
+                    }
+                    if (storageBytes != null) {
+                        setStorageLimit(draft.settings, arguments.name, storageBytes);
                     }
                 });
             }
@@ -156,8 +174,10 @@ public final class NamespaceCommand extends ParentCommand {
 
     @Command(
             name = "alter",
-            description = "Changes the limit for the reserves of an isolated namespace's topics.",
-            footer = "argosy namespace alter staging --reserve 1GiB")
+            description =
+                    "Changes the limits for the reserves and the stored messages of an isolated namespace's topics.",
+            footer = {"argosy namespace alter staging --reserve 1GiB", "argosy namespace alter staging --storage 100GiB"
+            })
     static final class Alter extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "NAMESPACE", description = "Name of the namespace")
@@ -165,31 +185,66 @@ public final class NamespaceCommand extends ParentCommand {
 
         @Option(
                 names = "--reserve",
-                required = true,
                 paramLabel = "SIZE",
                 converter = ReserveConverter.class,
                 description = RESERVE_HELP)
-        private long reserveBytes;
+        private @Nullable Long reserveBytes;
+
+        @Option(
+                names = "--storage",
+                paramLabel = "SIZE",
+                converter = SizeLimitConverter.class,
+                description = STORAGE_HELP)
+        private @Nullable Long storageBytes;
 
         @Override
         public void run() {
+            Optional<Long> reserve = Optional.ofNullable(reserveBytes);
+            Optional<Long> storage = Optional.ofNullable(storageBytes);
+            CommandFailure.throwUsageErrorIf(
+                    reserve.isEmpty() && storage.isEmpty(), "nothing to change: specify --reserve or --storage");
             try (AdminClient admin = connection.openAdminClient()) {
-                requireReservedSpaceFits(admin, connection, name, reserveBytes);
+                reserve.ifPresent(bytes -> requireReservedSpaceFits(admin, connection, name, bytes));
                 new ClusterSettingsEditor(admin, connection::printNote).change(draft -> {
                     CommandFailure.rejectIfPresent(
                             !draft.settings.getNamespacesList().contains(name),
                             "there is no isolated namespace named '" + name
                                     + "'. Run 'argosy namespace list' to see the isolated namespaces");
-                    setReservedSpace(draft.settings, name, reserveBytes);
+                    reserve.ifPresent(bytes -> setReservedSpace(draft.settings, name, bytes));
+                    storage.ifPresent(bytes -> setStorageLimit(draft.settings, name, bytes));
                 });
             }
-            connection.printOneLineResult(
-                    "Namespace",
-                    json(name, true).put("reserveBytes", reserveBytes),
-                    reserveBytes == 0
-                            ? "namespace " + name + " has no limit for the reserves of its topics"
-                            : "the topics of namespace " + name + " can reserve "
-                                    + ReserveConverter.format(reserveBytes) + " in each broker group");
+            ObjectNode body = json(name, true);
+            List<String> results = new ArrayList<>();
+            reserve.ifPresent(bytes -> {
+                body.put("reserveBytes", bytes);
+                results.add(describeLimit(bytes, "reserves", "reserve"));
+            });
+            storage.ifPresent(bytes -> {
+                body.put("storageLimitBytes", bytes);
+                results.add(describeLimit(bytes, "stored messages", "keep"));
+            });
+            connection.printOneLineResult("Namespace", body, String.join("; ", results));
+        }
+
+        private String describeLimit(long bytes, String subject, String verb) {
+            return bytes == 0
+                    ? "namespace " + name + " has no limit for the " + subject + " of its topics"
+                    : "the topics of namespace " + name + " can " + verb + " " + SizeLimits.format(bytes)
+                            + " in each broker group";
+        }
+    }
+
+    public static void removeLimits(ClusterSettings.Builder settings, String namespace) {
+        settings.removeNamespaceReserves(namespace).removeNamespaceStorageLimits(namespace);
+    }
+
+    /** Sets the limit for the bytes that a namespace's topics keep. The size 0 removes the limit. */
+    public static void setStorageLimit(ClusterSettings.Builder settings, String namespace, long bytes) {
+        if (bytes == 0) {
+            settings.removeNamespaceStorageLimits(namespace);
+        } else {
+            settings.putNamespaceStorageLimits(namespace, bytes);
         }
     }
 
@@ -244,7 +299,7 @@ public final class NamespaceCommand extends ParentCommand {
                                 Namespaces.join(client.getNamespace(), name).equals(name));
     }
 
-    private record Row(String name, boolean isolated, long clientCount, long reserveBytes) {}
+    private record Row(String name, boolean isolated, long clientCount, long reserveBytes, long storageLimitBytes) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson("NAMESPACE", "name", Row::name)
@@ -252,7 +307,12 @@ public final class NamespaceCommand extends ParentCommand {
             .column("NAMES", row -> row.isolated ? row.name + "%NAME" : "shared")
             .columnAndJson("CLIENTS", "clients", Row::clientCount)
             .json("reserveBytes", Row::reserveBytes)
-            .column("RESERVE", row -> row.reserveBytes == 0 ? "-" : ReserveConverter.format(row.reserveBytes));
+            .column("RESERVE", row -> row.reserveBytes == 0 ? "-" : ReserveConverter.format(row.reserveBytes))
+            .json("storageLimitBytes", Row::storageLimitBytes)
+            .column(
+                    "STORAGE LIMIT",
+                    row -> row.storageLimitBytes == 0 ? "" : SizeLimits.format(row.storageLimitBytes),
+                    ColumnLayout.SPARSE);
 
     private static ObjectNode json(String name, boolean isolated) {
         return JsonDocuments.newObject().put("name", name).put("separate", isolated);
@@ -282,7 +342,8 @@ public final class NamespaceCommand extends ParentCommand {
                             name,
                             settings.getNamespacesList().contains(name),
                             clients.getOrDefault(name, 0L),
-                            settings.getNamespaceReservesOrDefault(name, 0)))
+                            settings.getNamespaceReservesOrDefault(name, 0),
+                            settings.getNamespaceStorageLimitsOrDefault(name, 0)))
                     .toList();
             connection.output().printList("Namespace", rows, FIELDS);
         }
@@ -315,7 +376,7 @@ public final class NamespaceCommand extends ParentCommand {
                     List<String> left = draft.settings.getNamespacesList().stream()
                             .filter(name -> !name.equals(arguments.name))
                             .toList();
-                    draft.settings.clearNamespaces().addAllNamespaces(left).removeNamespaceReserves(arguments.name);
+                    removeLimits(draft.settings.clearNamespaces().addAllNamespaces(left), arguments.name);
                 });
             }
             connection.printOneLineResult(

@@ -112,6 +112,7 @@ final class ApplyCommandTest {
                 namespaces:
                   shop:
                     reserve: 1MiB
+                    storage: none
                 topics:
                   "007":
                     queues: 2
@@ -119,6 +120,7 @@ final class ApplyCommandTest {
                       - g2
                     type: fifo
                     retention: 3d
+                    retention-bytes: none
                     when-full: delete-oldest
                     reserve: none
                     permission: read
@@ -131,6 +133,7 @@ final class ApplyCommandTest {
                       - g2
                     type: normal
                     retention: 7d
+                    retention-bytes: none
                     when-full: refuse
                     reserve: 2MiB
                     permission: read-write

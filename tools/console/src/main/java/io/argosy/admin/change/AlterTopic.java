@@ -5,6 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.SizeLimits;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
@@ -22,6 +23,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -55,9 +57,11 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         }
         CommandFailure.throwUsageErrorIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
-                "nothing to change: specify --retention, --when-full, --reserve, --queues, --type, --ttl,"
-                        + " --dedup-window, --unpin or --permission");
-        CommandFailure.throwUsageErrorIf(immediately && retention == null, "--immediately requires --retention");
+                "nothing to change: specify --retention, --retention-bytes, --when-full, --reserve, --queues, --type,"
+                        + " --ttl, --dedup-window, --unpin or --permission");
+        CommandFailure.throwUsageErrorIf(
+                immediately && retention == null && !request.hasRetentionBytes(),
+                "--immediately requires --retention or --retention-bytes");
         return new AlterTopic(request.setName(name).setAtOnce(immediately).build(), queues.startsWith("+"));
     }
 
@@ -85,6 +89,9 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 new ArrayList<>(SmallReserveWarning.warningsFor(request.getName(), request.getReserveBytes()));
         if (request.getRetentionMillis() != 0) {
             notes.addAll(shortenedRetentionNotes(responses));
+        }
+        if (request.hasRetentionBytes()) {
+            loweredSizeLimitNote(responses).ifPresent(notes::add);
         }
         if (request.getType() == TopicType.TOPIC_TYPE_PRIORITY) {
             notes.add("warning: the queues of topic " + request.getName() + " are now priority levels. Stored messages"
@@ -122,6 +129,21 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                         ShellQuoting.quoteLastArgument(request.getName())))
                 .stream()
                 .toList();
+    }
+
+    private Optional<String> loweredSizeLimitNote(List<AlterTopicResponse> responses) {
+        return responses.stream()
+                .map(AlterTopicResponse::getTopic)
+                .filter(topic -> topic.getOldRetentionBytesUntilMillis() != 0)
+                .min(Comparator.comparingLong(TopicInfo::getOldRetentionBytesUntilMillis))
+                .map(topic -> TextFormatting.format(
+                        "note: the size limit of each queue of topic %s becomes %s at %s. Larger queues then lose their"
+                                + " oldest messages; to keep them, run 'argosy topic alter --retention-bytes %s %s'",
+                        request.getName(),
+                        SizeLimits.format(topic.getRetentionBytes()),
+                        DeletedResource.toInstant(topic.getOldRetentionBytesUntilMillis()),
+                        SizeLimits.format(topic.getOldRetentionBytes()),
+                        ShellQuoting.quoteLastArgument(request.getName())));
     }
 
     private TopicSettingsByBrokerGroup currentSettings(

@@ -24,12 +24,13 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a topic in one or more broker groups. Null parameters and zero milliseconds select the defaults. */
+/** Creates a topic in one or more broker groups. Null parameters and zero amounts select the defaults. */
 public record CreateTopic(
         String name,
         @Nullable Integer queueCount,
         @Nullable Integer brokerGroupCount,
         @Nullable Duration retention,
+        long retentionBytes,
         WhenFull whenFull,
         long reserveBytes,
         TopicType type,
@@ -57,7 +58,7 @@ public record CreateTopic(
         List<Group> candidates = fanOut.groups(admin);
         List<Group> targets = targetGroups(admin, fanOut, candidates);
         fanOut.ignoreUnreachable();
-        admin.requireSupported(FeatureLevelCheck.ofTopic(type, ttlMillis, dedupWindowMillis), targets);
+        admin.requireSupported(FeatureLevelCheck.of(request(0)), targets);
         List<Integer> shares =
                 TopicChangePlanner.initialQueueCounts(type, queueCount == null ? 0 : queueCount, targets.size());
         List<GroupResult<CreateTopicResponse>> responses = fanOut.applyChange(
@@ -132,20 +133,25 @@ public record CreateTopic(
         return takers.subList(0, count);
     }
 
-    /** @param share the number of queues in this broker group; 0 for its default */
-    private CreateTopicResponse create(AdminClient admin, Group brokerGroup, int share) {
+    /** @param share the number of queues in one broker group; 0 for its default */
+    private CreateTopicRequest request(int share) {
         CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(share)
+                .setRetentionBytes(retentionBytes)
                 .setWhenFull(whenFull)
                 .setReserveBytes(reserveBytes)
                 .setTtlMillis(ttlMillis)
                 .setDedupWindowMillis(dedupWindowMillis)
                 .setType(type);
         Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
+        return request.build();
+    }
+
+    private CreateTopicResponse create(AdminClient admin, Group brokerGroup, int share) {
         return admin.request(
                 brokerGroup,
-                stub -> stub.createTopic(request.build()),
+                stub -> stub.createTopic(request(share)),
                 created -> existsAsRequested(created) ? AdminStatus.getDefaultInstance() : created.getStatus());
     }
 

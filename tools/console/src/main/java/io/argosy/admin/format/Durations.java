@@ -1,5 +1,6 @@
 package io.argosy.admin.format;
 
+import io.argosy.wire.protocol.TopicRetention;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -9,6 +10,8 @@ import java.util.regex.Pattern;
 public final class Durations {
 
     private static final Pattern DURATION_PATTERN = Pattern.compile("(\\d{1,15}(?=ms)|\\d{1,9})(ms|s|m|h|d)");
+
+    private static final String FOREVER = "forever";
 
     private Durations() {}
 
@@ -29,6 +32,11 @@ public final class Durations {
                 });
     }
 
+    /** Parses a retention period, which is a duration or {@code forever}. Returns empty if the text is invalid. */
+    public static Optional<Duration> parseRetention(String text) {
+        return text.equalsIgnoreCase(FOREVER) ? Optional.of(TopicRetention.FOREVER) : parse(text);
+    }
+
     /**
      * Formats a duration rounded down to one unit, such as "90m" or "3h". Switches to a larger unit once the value is
      * at least 2 in that unit.
@@ -47,8 +55,11 @@ public final class Durations {
         return format(duration.toMillis());
     }
 
-    /** Formats a duration exactly, in the largest unit that divides it, such as "90s" or "3d". */
+    /** Formats a duration exactly, in the largest unit that divides it, such as "90s" or "3d", or as "forever". */
     public static String format(long millis) {
+        if (millis == TopicRetention.FOREVER.toMillis()) {
+            return FOREVER;
+        }
         if (millis % 1000 != 0) {
             return millis + "ms";
         }

@@ -5,6 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.SizeLimits;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.LogSpace;
@@ -13,6 +14,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
+import io.argosy.wire.protocol.TopicRetention;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -82,9 +84,9 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
         }
 
-        /** Returns a time from the settings, or empty if it is 0. */
-        Optional<Long> millisIfSet(ToLongFunction<TopicInfo> value) {
-            return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
+        /** Returns a time or a size from the settings, or empty if it is 0. */
+        Optional<Long> valueIfSet(ToLongFunction<TopicInfo> value) {
+            return Optional.of(value.applyAsLong(topic.settings())).filter(amount -> amount != 0);
         }
     }
 
@@ -97,16 +99,31 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "queues",
                     row -> row.topic.settings().getQueueCount(),
                     ColumnLayout.PLAIN.withHideOrder(6))
-            .json("retentionMillis", row -> row.topic.settings().getRetentionMillis())
+            .json(
+                    "retentionMillis",
+                    row -> TopicRetention.toShownMillis(row.topic.settings().getRetentionMillis()))
             .column(
                     "RETENTION",
                     row -> Durations.format(row.topic.settings().getRetentionMillis()),
                     ColumnLayout.PLAIN.withHideOrder(3))
-            .json("oldRetentionMillis", row -> row.millisIfSet(TopicInfo::getOldRetentionMillis))
+            .json(
+                    "oldRetentionMillis",
+                    row -> row.valueIfSet(TopicInfo::getOldRetentionMillis).map(TopicRetention::toShownMillis))
             .columnAndJson(
                     "RETENTION FROM",
                     "retentionFrom",
-                    row -> row.millisIfSet(TopicInfo::getOldRetentionUntilMillis)
+                    row -> row.valueIfSet(TopicInfo::getOldRetentionUntilMillis).map(DeletedResource::toInstant),
+                    ColumnLayout.SPARSE.withHideOrder(1))
+            .json("retentionBytes", row -> row.valueIfSet(TopicInfo::getRetentionBytes))
+            .column(
+                    "QUEUE LIMIT",
+                    row -> row.valueIfSet(TopicInfo::getRetentionBytes).map(SizeLimits::format),
+                    ColumnLayout.SPARSE.withHideOrder(3))
+            .json("oldRetentionBytes", row -> row.valueIfSet(TopicInfo::getOldRetentionBytes))
+            .columnAndJson(
+                    "QUEUE LIMIT FROM",
+                    "retentionBytesFrom",
+                    row -> row.valueIfSet(TopicInfo::getOldRetentionBytesUntilMillis)
                             .map(DeletedResource::toInstant),
                     ColumnLayout.SPARSE.withHideOrder(1))
             .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.withHideOrder(1))
@@ -123,15 +140,15 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "PINNED",
                     row -> row.topic.settings().getPinned() ? "yes" : "",
                     ColumnLayout.SPARSE.withHideOrder(4))
-            .json("ttlMillis", row -> row.millisIfSet(TopicInfo::getTtlMillis))
+            .json("ttlMillis", row -> row.valueIfSet(TopicInfo::getTtlMillis))
             .column(
                     "TTL",
-                    row -> row.millisIfSet(TopicInfo::getTtlMillis).map(Durations::format),
+                    row -> row.valueIfSet(TopicInfo::getTtlMillis).map(Durations::format),
                     ColumnLayout.SPARSE.withHideOrder(6))
-            .json("dedupWindowMillis", row -> row.millisIfSet(TopicInfo::getDedupWindowMillis))
+            .json("dedupWindowMillis", row -> row.valueIfSet(TopicInfo::getDedupWindowMillis))
             .column(
                     "DEDUP WINDOW",
-                    row -> row.millisIfSet(TopicInfo::getDedupWindowMillis)
+                    row -> row.valueIfSet(TopicInfo::getDedupWindowMillis)
                             .filter(millis -> millis != SettingDefaults.DEDUP_WINDOW.toMillis())
                             .map(Durations::format),
                     ColumnLayout.SPARSE.withHideOrder(2))

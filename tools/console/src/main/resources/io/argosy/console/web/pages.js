@@ -97,6 +97,12 @@ function listing(at, query, all, label) {
 const ordering = type => ({ fifo: [L('FIFO', '有序'), L('per message group', '按消息组')], priority: [L('Priority', '优先级'), L('each queue is a level', '每个队列是一个优先级')] })[type] ?? [noValue(), L('queues are independent', '队列互相独立')];
 
 const ttlField = (value = '') => ({ key: 'ttl', label: L('Time to live, such as 30s (optional)', '存活时间，例如 30s（可选）'), value });
+const retentionValue = millis => (millis < 0 ? 'forever' : exactDuration(millis));
+const retentionText = millis => (millis < 0 ? L('forever', '永久') : exactDuration(millis));
+const retentionOptions = current => [...new Set([current ?? -1, 2592e5, 6048e5, 2592e6, -1])].sort((x, y) => (x < 0) - (y < 0) || x - y)
+  .map(millis => [retentionValue(millis), retentionText(millis) + (millis === current ? L(' (current)', '（当前）') : '')]);
+const exactSize = bytes => ['B', 'KiB', 'MiB', 'GiB', 'TiB'].map((unit, power) => [bytes / 1024 ** power, unit]).findLast(([count]) => Number.isInteger(count)).join('');
+const sizeLimitField = (value = '') => ({ key: 'sizeLimit', label: L('Size limit of each queue, such as 10GiB (optional)', '每个队列的大小上限，例如 10GiB（可选）'), value });
 const optionIfSet = (flag, value) => (value ? option(flag, value) : []);
 
 export const produce = (topic, type) => ({
@@ -109,8 +115,9 @@ export const produce = (topic, type) => ({
 const createTopic = () => ({
   title: L('Create a topic', '创建主题'), text: L('The topic accepts messages within a second.', '一秒内即可接收消息。'),
   fields: [{ key: 'name', label: L('Name', '名称'), value: '' }, { key: 'queues', label: L('Queues (can be increased later, but not decreased)', '队列数：以后只能增加'), options: [['4', '4'], ['8', '8'], ['16', '16'], ['64', '64']] },
-    { key: 'type', label: L('Ordering', '顺序'), options: [['normal', L('none (fastest)', '无：最快')], ['fifo', L('FIFO per message group', '按消息组有序')], ['priority', L('by priority (each queue is a level)', '按优先级：每个队列是一个优先级')]] }, ttlField()],
-  command: v => ['argosy', 'topic', 'create', '--queues', v.queues, ...(v.type === 'normal' ? [] : ['--type', v.type]), ...optionIfSet('--ttl', v.ttl), ...positional(v.name)], verb: L('Create', '创建'), done: L('Created.', '已创建。'),
+    { key: 'type', label: L('Ordering', '顺序'), options: [['normal', L('none (fastest)', '无：最快')], ['fifo', L('FIFO per message group', '按消息组有序')], ['priority', L('by priority (each queue is a level)', '按优先级：每个队列是一个优先级')]] },
+    { key: 'retention', label: L('Retention period', '保留时间'), options: [['', L('default', '默认值')], ...retentionOptions()] }, sizeLimitField(), ttlField()],
+  command: v => ['argosy', 'topic', 'create', '--queues', v.queues, ...(v.type === 'normal' ? [] : ['--type', v.type]), ...optionIfSet('--retention', v.retention), ...optionIfSet('--retention-bytes', v.sizeLimit), ...optionIfSet('--ttl', v.ttl), ...positional(v.name)], verb: L('Create', '创建'), done: L('Created.', '已创建。'),
 });
 
 const produceRateText = value => (value === null || value === undefined ? L('The produce rate has not been measured yet.', '写入速率尚不清楚。') : say('Producers send {rate} messages per second.', '每秒写入 {rate} 条消息。', { rate: b(rate(value)) }));
@@ -126,7 +133,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), exactDuration(t.retentionMillis), ordering(t.type)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), retentionText(t.retentionMillis), ordering(t.type)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
     logSection(a.logs),
   ];
@@ -143,6 +150,7 @@ const unpin = topic => ({
 const topicPage = resource => page('topics/' + encodeURIComponent(resource), null, resource, ['argosy', 'topic', 'describe', ...positional(resource)], a => {
   const t = a.topic, f = a.figures, past = f && sparklines([f.past]), queues = t.queueList || [], most = Math.max(...queues.map(q => q.messages), 1), all = queues.reduce((sum, q) => sum + q.messages, 0);
   const [ttl, dedupWindow] = [t.ttlMillis, t.dedupWindowMillis].map(millis => (millis ? exactDuration(millis) : ''));
+  const sizeLimit = t.retentionBytes ? exactSize(t.retentionBytes) : '';
   return [
     pageHeader({
       up: ['topics', L('Topics', '主题')], title: resource, cli: ['argosy', 'topic', 'describe', ...positional(resource)],
@@ -150,20 +158,21 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
         ? say('{late} of {all} consumer {groups} {are} falling behind.', '{all} 个消费组中有 {late} 个落后。', { late: b(n(a.wrong)), all: n(a.readerCount), groups: one(a.readerCount, 'group', 'groups'), are: one(a.wrong, 'is', 'are') })
         : a.readerCount ? groupSummary(a, none(a, 'No consumer group is falling behind.', '没有消费组落后。', 'No consumer group visible to you is falling behind.', '您可以查看的消费组都没有落后。')) : noKnownSubscriber(a)],
       acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type)), t.pinned && actionButton(L('Unpin', '取消固定'), () => unpin(resource)), actionButton(L('Change settings', '修改设置'), () => ({
-        title: say('Change the settings of {t}', '修改 {t}', { t: resource }), text: L('Messages older than the retention period are deleted, including existing messages. A shorter period takes effect after one hour.', '超过该时间的消息会被删除，包括已有的消息。缩短的保留时间一小时后才生效。'),
-        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: exactDuration(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [exactDuration(millis), exactDuration(millis) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) },
-          ttlField(ttl), { key: 'dedupWindow', label: L('Deduplication window for chosen message IDs', '自选消息 ID 的去重窗口'), value: dedupWindow }],
-        command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...optionIfSet('--ttl', v.ttl !== ttl && (v.ttl || 'none')), ...optionIfSet('--dedup-window', v.dedupWindow !== dedupWindow && (v.dedupWindow || '10m')), ...positional(resource)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
+        title: say('Change the settings of {t}', '修改 {t}', { t: resource }), text: L('Messages beyond the retention period or the size limit are deleted, including existing messages. A shorter period or a lower limit takes effect after one hour.', '超过保留时间或大小上限的消息会被删除，包括已有的消息。缩短的保留时间和调低的上限一小时后才生效。'),
+        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: retentionValue(t.retentionMillis), options: retentionOptions(t.retentionMillis) },
+          sizeLimitField(sizeLimit), ttlField(ttl), { key: 'dedupWindow', label: L('Deduplication window for chosen message IDs', '自选消息 ID 的去重窗口'), value: dedupWindow }],
+        command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...optionIfSet('--retention-bytes', v.sizeLimit !== sizeLimit && (v.sizeLimit || 'none')), ...optionIfSet('--ttl', v.ttl !== ttl && (v.ttl || 'none')), ...optionIfSet('--dedup-window', v.dedupWindow !== dedupWindow && (v.dedupWindow || '10m')), ...positional(resource)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
       }))],
     }),
     figures([
-      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), exactDuration(t.retentionMillis), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), retentionText(t.retentionMillis), t.whenFull === 'refuse' || t.retentionMillis < 0 ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      sizeLimit && [L('Size limit', '大小上限'), sizeLimit, L('for each queue', '每个队列')],
       [L('Ordering', '顺序'), ...ordering(t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
       t.pinned && [L('Pinned to', '固定于'), t.brokerGroup, L('used by Kafka clients', '有 Kafka 客户端使用')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
     spaceFigures(t),
-    section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
+    section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), t.retentionMillis > 0 && L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`Showing ${a.readers.length} of ${n(a.readerCount)} consumer groups, sorted by severity.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
     section(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
       queues.length > 16 && h('p.small', {}, L(`Showing 16 of ${queues.length} queues. The command above lists all queues.`, `${queues.length} 个队列中的 16 个，上面的命令显示全部。`))),

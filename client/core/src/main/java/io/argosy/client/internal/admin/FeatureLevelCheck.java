@@ -3,23 +3,39 @@ package io.argosy.client.internal.admin;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.IfExpired;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.protocol.SettingDefaults;
+import io.argosy.wire.protocol.TopicRetention;
 import java.util.Optional;
 
 /**
- * Checks that a broker group supports the settings of feature level 18 that a change uses. Run it on every broker group
+ * Checks that a broker group supports the newer settings that a change uses. Run it on every broker group
  * before the change, because older brokers would ignore those settings and apply the others.
  *
  * @param setting one such setting of the change, for the error message; an empty string if it has none
+ * @param level the feature level that the change needs
  */
-public record FeatureLevelCheck(String setting) {
+public record FeatureLevelCheck(String setting, int level) {
 
-    private static final int LEVEL = 18;
+    private static final int DELIVERY_SETTINGS_LEVEL = 18;
+    private static final int RETENTION_LEVEL = 21;
 
-    public static FeatureLevelCheck ofTopic(TopicType type, long ttlMillis, long dedupWindowMillis) {
+    private FeatureLevelCheck(String setting) {
+        this(setting, DELIVERY_SETTINGS_LEVEL);
+    }
+
+    private static FeatureLevelCheck ofTopic(
+            TopicType type, long ttlMillis, long dedupWindowMillis, long retentionMillis, long retentionBytes) {
+        if (retentionMillis == TopicRetention.FOREVER.toMillis()) {
+            return new FeatureLevelCheck("a retention of forever", RETENTION_LEVEL);
+        }
+        if (retentionBytes != 0) {
+            return new FeatureLevelCheck("a size limit", RETENTION_LEVEL);
+        }
         if (type == TopicType.TOPIC_TYPE_PRIORITY) {
             return new FeatureLevelCheck("a priority topic");
         }
@@ -31,7 +47,30 @@ public record FeatureLevelCheck(String setting) {
     }
 
     public static FeatureLevelCheck of(AlterTopicRequest change) {
-        return ofTopic(change.getType(), change.getTtlMillis(), change.getDedupWindowMillis());
+        return ofTopic(
+                change.getType(),
+                change.getTtlMillis(),
+                change.getDedupWindowMillis(),
+                change.getRetentionMillis(),
+                change.getRetentionBytes());
+    }
+
+    public static FeatureLevelCheck of(CreateTopicRequest topic) {
+        return ofTopic(
+                topic.getType(),
+                topic.getTtlMillis(),
+                topic.getDedupWindowMillis(),
+                topic.getRetentionMillis(),
+                topic.getRetentionBytes());
+    }
+
+    public static FeatureLevelCheck of(TopicInfo topic) {
+        return ofTopic(
+                topic.getType(),
+                topic.getTtlMillis(),
+                topic.getDedupWindowMillis(),
+                topic.getRetentionMillis(),
+                topic.getRetentionBytes());
     }
 
     public static FeatureLevelCheck of(ConfigureGroupRequest change) {
@@ -48,9 +87,9 @@ public record FeatureLevelCheck(String setting) {
             return Optional.empty();
         }
         var caller = admin.call(AdminGrpc.getDescribeCallerMethod(), DescribeCallerRequest.getDefaultInstance());
-        return caller.getFeatureLevel() >= LEVEL
+        return caller.getFeatureLevel() >= level
                 ? Optional.empty()
-                : Optional.of("nothing was changed: " + setting + " needs feature level " + LEVEL
+                : Optional.of("nothing was changed: " + setting + " needs feature level " + level
                         + ", which broker group " + brokerGroup
                         + " has not reached. Upgrade all its replicas, then run 'argosy raft features --raise'");
     }

@@ -43,6 +43,7 @@ public final class SettingsRequestBuilder {
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
         if (here.getChangedMillis() < newest.getChangedMillis()) {
             request.setRetentionMillis(newest.getRetentionMillis())
+                    .setRetentionBytes(newest.getRetentionBytes())
                     .setWhenFull(newest.getWhenFull())
                     .setPermission(newest.getPermission());
             if (newest.getDedupWindowMillis() != 0) { // Older brokers report neither setting.
