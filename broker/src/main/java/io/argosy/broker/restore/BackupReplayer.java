@@ -6,12 +6,14 @@ import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_READY;
 import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_REPLAYING;
 
 import io.argosy.archive.ArchiveException;
+import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.EntryReader;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.RestorePlan;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreState;
@@ -78,7 +80,7 @@ final class BackupReplayer implements Closeable {
             SalvageLoss salvageLoss) {}
 
     /**
-     * The size of the log, and of trimmed files whose space can be reclaimed.
+     * The size of the log with the history files, and of trimmed files whose space can be reclaimed.
      *
      * @param partlyTrimmed whether the first segment includes entries that the primary has trimmed
      */
@@ -91,6 +93,7 @@ final class BackupReplayer implements Closeable {
     private final ArchiveOpener archive;
     private final RestoreFile file;
     private final ReplayStorage storage;
+    private final HistoryReplay history;
     private final String group;
     private final Duration idleTimeMax;
     private final InstantSource clock;
@@ -131,6 +134,7 @@ final class BackupReplayer implements Closeable {
                 config.salvage() ? () -> dependencies.archive().open().withSalvageMode() : dependencies.archive();
         this.file = file;
         this.storage = dependencies.storage();
+        this.history = new HistoryReplay(file, config.salvage());
         this.group = dependencies.raft().groupName();
         this.idleTimeMax = PRIMARY_IDLE_MAX.plus(dependencies.backupInterval());
         this.clock = dependencies.clock();
@@ -200,7 +204,8 @@ final class BackupReplayer implements Closeable {
                             .map(timeline -> timeline.head().lastPosition().index())
                             .orElse(0L),
                     store.flatMap(open -> open.state().settings().current()),
-                    store.map(open -> SalvageLoss.of(file.record().getLostList(), open.state()))
+                    store.map(open -> SalvageLoss.of(
+                                    file.record().getLostList(), history.lostFiles(open.state()), open.state()))
                             .orElse(SalvageLoss.NONE));
         } finally {
             lock.unlock();
@@ -311,6 +316,8 @@ final class BackupReplayer implements Closeable {
         if (!hasDataUpTo(limit)
                 || (!config.salvage() && file.record().getLostCount() > 0)
                 || !storeMatchesTimeline(timeline)
+                || history.isUnblockedBy(
+                        timeline, plan.checkpoint(), openStore().appliedIndex())
                 || !containsRange(
                         timeline.head(), openStore().lastIndex(), plan.end().index())) {
             // The promotion checks do not run during a replay, but a rejection must still report the seal.
@@ -528,17 +535,27 @@ final class BackupReplayer implements Closeable {
     private void replaceStore(LogPosition base, boolean fromDownload) throws IOException {
         requireRunning();
         closeStore();
-        file.update(record -> record.clearTimeline().clearLost());
+        file.update(record -> record.clearTimeline().clearLost().clearLostFiles());
+        history.onStoreReplaced();
         Membership membership = file.membership().orElseThrow();
         store = Optional.of(storage.create(membership, base, fromDownload));
     }
 
-    /** Replays the next chunk, and returns whether there was one. */
+    /** Downloads a missing history file or else replays the next chunk, and returns whether there was either. */
     private boolean replayNextChunk() throws IOException {
         ReplayPass current = currentReplayPass.orElseThrow();
+        List<HistoryFileName> missing = history.pendingFiles(openStore().state());
+        if (!missing.isEmpty()) {
+            downloadHistoryFile(missing.get(0));
+            reportProgress(RESTORE_STATE_REPLAYING, 0, "");
+            if (isProgressReportDue()) {
+                log.info("downloading history files remainingFiles={}", missing.size() - 1);
+            }
+            return true;
+        }
         EntryReader.Result result = current.reader.next();
         if (result instanceof EntryReader.Entries chunk) {
-            modifyStore(open -> Salvage.appendWithPlaceholders(chunk.entries(), open, file));
+            append(chunk.entries());
             if (openStore().lastIndex()
                     < chunk.previousPosition().index() + chunk.entries().size()) {
                 restartFromCheckpointAfter(openStore().lastIndex() + 1);
@@ -572,6 +589,31 @@ final class BackupReplayer implements Closeable {
             throw new AssertionError(result);
         }
         return false;
+    }
+
+    /** Appends the entries, each after the history files that it makes live. Stops before a lost entry that must be applied. */
+    private void append(List<ArchivedEntry> entries) throws IOException {
+        for (int from = 0;
+                from < entries.size()
+                        && entries.get(from).index() == openStore().lastIndex() + 1; ) {
+            if (entries.get(from).index() > openStore().appliedIndex()) {
+                for (HistoryFileName name :
+                        history.filesNeededBy(entries.get(from), openStore().state())) {
+                    downloadHistoryFile(name);
+                }
+            }
+            int end = from + 1;
+            while (end < entries.size() && !HistoryReplay.isCommit(entries.get(end))) {
+                end++;
+            }
+            List<ArchivedEntry> part = entries.subList(from, end);
+            modifyStore(open -> Salvage.appendWithPlaceholders(part, open, file));
+            from = end;
+        }
+    }
+
+    private void downloadHistoryFile(HistoryFileName name) throws IOException {
+        history.download(followedTimeline.orElseThrow(), name, openStore().state());
     }
 
     /** Returns why a standby at the end of the backup gets no more entries; empty if it does. */
@@ -612,7 +654,8 @@ final class BackupReplayer implements Closeable {
     }
 
     private void reportProgress(RestoreState state, int percent, String problem) {
-        Optional<LogPosition> position = store.filter(ReplayTarget::isConsistent)
+        Optional<LogPosition> position = store.filter(open -> open.isConsistent()
+                        && history.pendingFiles(open.state()).isEmpty())
                 .map(open -> new LogPosition(
                         open.lastIndex(),
                         open.lastTerm(),
@@ -683,7 +726,7 @@ final class BackupReplayer implements Closeable {
             ReplayTarget open = openStore();
             change.applyTo(open);
             logSize = new LogSize(
-                    open.logBytes(),
+                    open.logBytes() + open.state().localHistory().sizeBytes(),
                     open.reclaimableBytes(),
                     open.state().queues().trimIndex() >= open.firstIndex());
         } catch (IOException | RuntimeException e) {

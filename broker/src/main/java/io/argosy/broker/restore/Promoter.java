@@ -219,7 +219,7 @@ record Promoter(
                 takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
         List<LostEntries> lost = checked.replayResult().salvageLoss().lostEntries();
         if (dependencies.config().salvage() || !lost.isEmpty()) {
-            commands.addAll(Salvage.postSalvageCommands(lost, nowMillis));
+            commands.addAll(Salvage.postSalvageCommands(checked.replayResult().salvageLoss(), nowMillis));
         }
         if (checked.newerUserSettings().isPresent()) {
             commands.addAll(commandsToInstallUsers(

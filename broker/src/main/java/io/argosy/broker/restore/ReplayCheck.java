@@ -22,7 +22,7 @@ import java.util.function.LongConsumer;
  * Checks that a backup can be replayed. A checkpoint is a copy of the broker's state. The check loads the backup's
  * second newest checkpoint, applies the log entries up to the newest one, and compares the two states.
  *
- * @param differences the queue ends, consumer progress and pending messages that differ; empty if the check has passed
+ * @param differences the queue ends, consumer progress, pending messages and history files that differ; empty if the check has passed
  */
 public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differences) {
 
@@ -77,6 +77,7 @@ public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differenc
     private static SortedMap<String, String> summarizeState(ReplicatedState state) {
         SortedMap<String, String> facts = new TreeMap<>();
         facts.put("pending messages", state.pending().totals().toString());
+        facts.put("history files", state.history().manifest().toString());
         for (TopicView topic : state.topics().all()) {
             for (int queue = 0; queue < topic.queueCount(); queue++) {
                 facts.put(

@@ -44,7 +44,7 @@ public interface ReplayTarget extends Closeable {
 
     void sync() throws IOException;
 
-    /** Makes the log and the state durable, and deletes the entries that retention has trimmed. */
+    /** Makes the log and the state durable, and deletes trimmed entries and dropped history files. */
     void flush() throws IOException;
 
     /**

@@ -2,7 +2,9 @@ package io.argosy.broker.restore;
 
 import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.LogPosition;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateCorruptionPolicy;
@@ -72,11 +74,11 @@ final class ReplayedStore implements ReplayTarget {
     private final BrokerStateMachine stateMachine;
     private boolean hasUnsyncedWrites;
 
-    private ReplayedStore(DiskReplicaStore store, RocksStateStore stateStore) {
+    private ReplayedStore(DiskReplicaStore store, RocksStateStore stateStore, HistoryDirectory history) {
         this.store = store;
         this.log = store.log();
         this.stateStore = stateStore;
-        this.state = ReplicatedState.of(stateStore);
+        this.state = ReplicatedState.of(stateStore, history);
         this.stateMachine = state.machine();
     }
 
@@ -106,7 +108,21 @@ final class ReplayedStore implements ReplayTarget {
             store.close();
             throw e;
         }
-        return open(location, store);
+        ReplayedStore created = open(location, store);
+        try {
+            created.deleteUnlistedHistoryFiles();
+        } catch (IOException | RuntimeException e) {
+            created.close();
+            throw e;
+        }
+        return created;
+    }
+
+    /** Deletes the files of a replaced store, except those that the new state shares with it. */
+    private void deleteUnlistedHistoryFiles() throws IOException {
+        HistoryManifest manifest = state.history().manifest();
+        state.localHistory()
+                .deleteDroppedFiles(new HistoryManifest(manifest.movedIndex(), Long.MAX_VALUE, manifest.files()));
     }
 
     private static ReplayedStore open(Location location, DiskReplicaStore store) throws IOException {
@@ -114,7 +130,8 @@ final class ReplayedStore implements ReplayTarget {
         try {
             stateStore = RocksStateStore.open(
                     location.resolve(STATE_DIR), location.stateStoreMemoryBytes, StateCorruptionPolicy.FAIL);
-            ReplayedStore opened = new ReplayedStore(store, stateStore);
+            ReplayedStore opened =
+                    new ReplayedStore(store, stateStore, HistoryDirectory.open(location.disk, location.raft.dataDir()));
             OptionalLong corrupt = store.log().corruptRanges().stream()
                     .mapToLong(CorruptRange::fromIndex)
                     .min();
@@ -198,11 +215,19 @@ final class ReplayedStore implements ReplayTarget {
                 archived.stream().map(ReplayedStore::toLogEntry).toList();
         log.append(entries);
         hasUnsyncedWrites = true;
+        HistoryManifest before = state.history().manifest();
         apply(entries);
-        if (stateMachine.unflushedBytes() >= FLUSH_INTERVAL_BYTES) {
+        if (stateMachine.unflushedBytes() >= FLUSH_INTERVAL_BYTES || hasDroppedHistoryFiles(before)) {
             flush();
         }
         deleteTrimmedEntries();
+    }
+
+    /** Dropped files take no space on the primary, but here they stay until a flush. */
+    private boolean hasDroppedHistoryFiles(HistoryManifest before) {
+        HistoryManifest now = state.history().manifest();
+        return now.lastCommandIndex() != before.lastCommandIndex()
+                && state.localHistory().directory().names().stream().anyMatch(now::hasDropped);
     }
 
     private void deleteTrimmedEntries() throws IOException {
@@ -245,6 +270,10 @@ final class ReplayedStore implements ReplayTarget {
         sync();
         stateMachine.flush();
         deleteTrimmedEntries();
+        HistoryManifest manifest = state.history().manifest();
+        if (manifest.lastCommandIndex() <= stateMachine.durableAppliedIndex()) {
+            state.localHistory().deleteDroppedFiles(manifest);
+        }
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.proto.v1.LostEntries;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -95,7 +96,8 @@ final class Salvage {
     }
 
     /** Returns the commands that follow RESTORED in the promotion of a salvage. */
-    static List<Command> postSalvageCommands(List<LostEntries> lost, long nowMillis) {
+    static List<Command> postSalvageCommands(SalvageLoss loss, long nowMillis) {
+        List<LostEntries> lost = loss.lostEntries();
         List<Command> commands = new ArrayList<>();
         // Keep the backup and other readers from asking for the entries that the log omits.
         commands.add(new TrimLog(nowMillis, BASE_INDEX));
@@ -105,6 +107,7 @@ final class Salvage {
             commands.add(new RaiseFeatureLevel(nowMillis, Feature.SALVAGE.level()));
         }
         lost.forEach(range -> commands.add(new MarkLost(nowMillis, range.getFirstIndex(), range.getLastIndex())));
+        loss.lostFiles().forEach(file -> commands.add(new DropHistoryFile(nowMillis, file.id(), true)));
         return commands;
     }
 }

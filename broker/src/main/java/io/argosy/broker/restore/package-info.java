@@ -16,6 +16,9 @@
  * A replica accepts one promotion only, so at most one is decided. Raft starts only in the last state. Until then the
  * replica has neither voted nor acknowledged an entry, so its data can be replaced at any time.
  *
+ * <p>A replica reports a replayed position only while it has all live history files, except those that a salvage has lost
+ * ({@link io.argosy.broker.restore.HistoryReplay}).
+ *
  * <p>One thread replays ({@link io.argosy.broker.restore.BackupReplayer}), one polls the other replicas
  * ({@link io.argosy.broker.restore.RestoreAgreement}), and a promotion runs on a thread of the admin port
  * ({@link io.argosy.broker.restore.Promoter}).

@@ -1,5 +1,7 @@
 package io.argosy.broker.restore;
 
+import static io.argosy.broker.restore.Replayers.START_MILLIS;
+import static io.argosy.broker.restore.Replayers.STATE_STORE_MEMORY_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.archive.Archive;
@@ -20,34 +22,26 @@ import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.store.RocksStateStore;
-import io.argosy.proto.v1.InspectStandbyRequest;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.proto.v1.SyncStandbyResponse;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.RaftLog;
-import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -61,8 +55,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class SalvageTest {
 
-    private static final long START_MILLIS = 1_700_000_000_000L;
-    private static final long STATE_STORE_MEMORY_BYTES = 32 << 20;
     private static final long SEED = Long.getLong("argosy.firstSeed", 1);
     private static final Pattern CHUNK_KEY_PATTERN = Pattern.compile("/log/(\\d+)-");
 
@@ -131,54 +123,8 @@ final class SalvageTest {
         writer.commitCheckpoint(upload, START_MILLIS);
     }
 
-    private RaftConfig raftConfig(String replica) {
-        InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
-        return new RaftConfig(
-                "g1",
-                new ReplicaId(1),
-                Map.of(new ReplicaId(1), unused),
-                unused,
-                directory.resolve(replica),
-                RaftConfig.ElectionTiming.DEFAULT,
-                RaftConfig.ReplicationLimits.DEFAULT,
-                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
-    }
-
-    private static final class NoPeers implements RestorePeers {
-        @Override
-        public List<RestorePeers.Peer> queryState(boolean pause) {
-            return List.of();
-        }
-
-        @Override
-        public List<RestorePeers.Inspection> inspect(List<Integer> ids, InspectStandbyRequest request) {
-            return List.of();
-        }
-    }
-
     private BackupReplayer start(String replica, boolean salvage, Optional<Instant> to) throws IOException {
-        RaftConfig raft = raftConfig(replica);
-        RestoreFile file = RestoreFile.open(disk, raft.dataDir());
-        new RestoreAgreement(raft, file, UUID::randomUUID).applyPeerResponses(List.of());
-        return new BackupReplayer(
-                new RestoringReplica.Dependencies(
-                        new RestoreConfig("file:/backup", to, Optional.empty(), salvage),
-                        () -> archive,
-                        Optional.empty(),
-                        Duration.ofSeconds(5),
-                        raft,
-                        disk,
-                        new DiskReplayStorage(disk, raft, STATE_STORE_MEMORY_BYTES),
-                        (logBytes, spareBytes) -> 1 << 30,
-                        ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8)),
-                        new TreeMap<>(),
-                        new NoPeers(),
-                        Runnable::run,
-                        () -> {},
-                        () -> Instant.ofEpochMilli(START_MILLIS),
-                        () -> 0,
-                        new SplittableRandom(1)),
-                file);
+        return Replayers.start(archive, directory.resolve(replica), salvage, to);
     }
 
     private ReplayResult replay(String replica, boolean salvage) throws IOException {
@@ -195,7 +141,7 @@ final class SalvageTest {
     }
 
     private List<LogEntry> logEntriesOf(String replica) throws IOException {
-        RaftConfig raft = raftConfig(replica);
+        RaftConfig raft = Replayers.raftConfig(directory.resolve(replica));
         try (DiskReplicaStore stored = DiskReplicaStore.open(disk, raft.dataDir(), raft.storage(), UUID::randomUUID)) {
             RaftLog log = stored.log();
             return log.read(log.firstIndex(), 1 << 20);

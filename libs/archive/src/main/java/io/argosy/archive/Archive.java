@@ -74,6 +74,10 @@ public final class Archive {
         return groups;
     }
 
+    public HistoryObjects history() {
+        return new HistoryObjects(store, directory);
+    }
+
     /** Returns the timelines that have been created and not deleted, oldest first. */
     public List<Timeline> timelines() throws IOException {
         List<Timeline> timelines = new ArrayList<>();
@@ -331,6 +335,15 @@ public final class Archive {
             deleted += journal.isExpired() ? Expiry.deleteTimeline(journal) : 0;
         }
         return deleted;
+    }
+
+    /**
+     * Deletes the history files that no timeline needs. Fails without deleting any if a timeline is unreadable.
+     *
+     * @return the number of deleted objects
+     */
+    public int deleteExpiredHistory() throws IOException {
+        return history().deleteGarbage(timelines().stream().map(Timeline::head).toList());
     }
 
     /**

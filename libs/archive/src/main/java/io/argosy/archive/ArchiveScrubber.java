@@ -30,6 +30,9 @@ public final class ArchiveScrubber {
         Optional<ChunkBuilder> entries(ChunkRef chunk);
 
         Optional<ByteBuffer> userTable();
+
+        /** Returns the content of a history file; empty if the writer has no intact copy. */
+        Optional<List<ByteBuffer>> historyFile(String name);
     }
 
     /**
@@ -46,13 +49,17 @@ public final class ArchiveScrubber {
             Predicate<JournalHead> isStillReferenced,
             Supplier<Optional<List<ByteBuffer>>> originalContent) {}
 
+    private interface Check {
+        ScrubStepResult run() throws IOException;
+    }
+
     private final Timeline timeline;
     private final Journal journal;
     private final RepairSource originals;
     private ScrubPosition position;
 
     /** The objects of the current record; empty until that record has been read. */
-    private Optional<List<ScrubTarget>> objectsToScrub = Optional.empty();
+    private Optional<List<Check>> objectsToScrub = Optional.empty();
 
     /** Continues at the position that this or an earlier writer has saved. Reads from the store. */
     public ArchiveScrubber(JournalWriter writer, RepairSource originals) throws IOException {
@@ -99,7 +106,7 @@ public final class ArchiveScrubber {
                 objectsToScrub = Optional.of(List.of());
             }
         } else {
-            step = verifyObject(objectsToScrub.get().get(position.checkedObjects()));
+            step = objectsToScrub.get().get(position.checkedObjects()).run();
             position = position.nextObject();
         }
         if (position.checkedObjects() >= objectsToScrub.orElseThrow().size()) {
@@ -131,18 +138,17 @@ public final class ArchiveScrubber {
     }
 
     /** Returns the chunks of the current record, and the objects of the checkpoints at their entries. */
-    private List<ScrubTarget> objectsToScrubInCurrentRecord(JournalHead head, JournalSection section)
-            throws IOException {
+    private List<Check> objectsToScrubInCurrentRecord(JournalHead head, JournalSection section) throws IOException {
         JournalRecord record = journal.forSection(section).read(position.recordNumber());
-        List<ScrubTarget> found = new ArrayList<>();
+        List<Check> found = new ArrayList<>();
         for (ChunkRef chunk : record.chunks()) {
             if (chunk.previousPosition().index() < section.lastIndex()) {
-                found.add(new ScrubTarget(
+                found.add(() -> verifyObject(new ScrubTarget(
                         chunk.object(),
                         now -> chunk.lastPosition().index() > now.start().index(),
                         () -> originals
                                 .entries(chunk)
-                                .map(entries -> entries.build().encode())));
+                                .map(entries -> entries.build().encode()))));
             }
         }
         List<Checkpoint> checkpoints = head.checkpoints();
@@ -153,8 +159,11 @@ public final class ArchiveScrubber {
                 // A shared piece is checked only with the oldest checkpoint that uses it.
                 Set<ObjectRef> objects = objectsOf(checkpoint);
                 objects.removeAll(i == 0 ? Set.of() : objectsOf(checkpoints.get(i - 1)));
-                objects.forEach(object -> found.add(
-                        new ScrubTarget(object, now -> now.checkpoints().contains(checkpoint), Optional::empty)));
+                objects.forEach(object -> found.add(() -> verifyObject(
+                        new ScrubTarget(object, now -> now.checkpoints().contains(checkpoint), Optional::empty))));
+                Set<String> files = historyFilesOf(checkpoint);
+                files.removeAll(i == 0 ? Set.of() : historyFilesOf(checkpoints.get(i - 1)));
+                files.forEach(name -> found.add(() -> verifyHistoryFile(name, checkpoint)));
             }
         }
         return found;
@@ -170,6 +179,34 @@ public final class ArchiveScrubber {
         }
     }
 
+    private Set<String> historyFilesOf(Checkpoint checkpoint) throws IOException {
+        try {
+            return new LinkedHashSet<>(timeline.history().listedBy(checkpoint));
+        } catch (DamagedObjectException e) {
+            return new LinkedHashSet<>(); // The check of the checkpoint's objects reports the damage.
+        }
+    }
+
+    private ScrubStepResult verifyHistoryFile(String name, Checkpoint checkpoint) throws IOException {
+        long bytes = HistoryObjects.storedBytesOf(name);
+        try {
+            timeline.history().read(name);
+            return new ScrubStepResult(bytes, Optional.empty(), false);
+        } catch (DamagedObjectException damage) {
+            requireJournalInStore();
+            JournalHead stored = storedJournalHead();
+            Optional<List<ByteBuffer>> content = originals.historyFile(name);
+            if (stored.seal().isPresent()
+                    || (content.isEmpty() && !stored.checkpoints().contains(checkpoint))) {
+                return new ScrubStepResult(bytes, Optional.empty(), false);
+            }
+            return repair(bytes, damage, content, parts -> {
+                timeline.history().upload(name, parts);
+                return true;
+            });
+        }
+    }
+
     private ScrubStepResult verifyObject(ScrubTarget target) throws IOException {
         long bytes = target.object.storedBytes();
         try {
@@ -180,22 +217,33 @@ public final class ArchiveScrubber {
             // A sealed timeline belongs to its successor, which may be reading the object.
             JournalHead stored = storedJournalHead();
             return stored.seal().isEmpty() && target.isStillReferenced.test(stored)
-                    ? repair(target, damage)
+                    ? repair(
+                            bytes,
+                            damage,
+                            target.originalContent.get(),
+                            content -> journal.store().replace(target.object, content))
                     : new ScrubStepResult(bytes, Optional.empty(), false);
         }
     }
 
-    private ScrubStepResult repair(ScrubTarget target, DamagedObjectException damage) {
-        long bytes = target.object.storedBytes();
-        Optional<List<ByteBuffer>> content = target.originalContent.get();
+    private interface Replacement {
+        /** Returns false if the content is not the original. */
+        boolean store(List<ByteBuffer> content) throws IOException;
+    }
+
+    private static ScrubStepResult repair(
+            long objectBytes,
+            DamagedObjectException damage,
+            Optional<List<ByteBuffer>> content,
+            Replacement replacement) {
+        long bytes = objectBytes;
         String problem = damage.problem();
         // A replacement first deletes the object, so a failed one is retried at once. After that the pass continues,
         // because a store that forbids deletions must not keep the other objects from being checked.
         for (int attempt = 0; attempt < REPAIR_ATTEMPTS && content.isPresent(); attempt++) {
-            bytes += 2 * target.object.storedBytes();
+            bytes += 2 * objectBytes;
             try {
-                return new ScrubStepResult(
-                        bytes, Optional.of(damage), journal.store().replace(target.object, content.get()));
+                return new ScrubStepResult(bytes, Optional.of(damage), replacement.store(content.get()));
             } catch (IOException e) {
                 problem = damage.problem() + ", and cannot be uploaded again (" + e.getMessage() + ")";
             }

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Checks the backup of one broker group for missing and damaged objects. It may run while the backup is being written,
@@ -28,6 +30,9 @@ final class ArchiveVerifier {
 
     /** The problems found, by object key. An object that several timelines share is thus reported only once. */
     private final Map<String, VerificationReport.Problem> problems = new LinkedHashMap<>();
+
+    /** Spares the timelines that share a history file a second download. */
+    private final Set<String> intactHistoryFiles = new HashSet<>();
 
     private long omittedProblemCount;
 
@@ -89,6 +94,9 @@ final class ArchiveVerifier {
         private final Map<String, Long> checkpointPieceSizes = new HashMap<>();
         private final Set<String> listedDirectories = new HashSet<>();
         private final Map<String, Optional<DamagedObjectException>> checkpointPieceResultsByKey = new HashMap<>();
+        /** The history files that checkpoints list, each with the newest of them. */
+        private final Map<String, Checkpoint> listedHistoryFiles = new HashMap<>();
+
         private long doneSteps;
         private long objectCount;
 
@@ -116,13 +124,13 @@ final class ArchiveVerifier {
                 }
                 progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
+            checkHistoryFiles(intact);
             try {
                 objectCount += timeline.newestUserTable().isPresent() ? 1 : 0;
             } catch (DamagedObjectException e) {
                 reportCorruption(e, "the newest user table");
             }
-            lostRanges.addAll(head.gaps());
-            List<RestorablePeriod> periods = head.restorablePeriods(intact, lostRanges).stream()
+            List<RestorablePeriod> periods = head.restorablePeriods(intact, allLostRanges()).stream()
                     .filter(period -> period.from().timeMillis() <= period.to().timeMillis())
                     .toList();
             return new VerificationReport.VerifiedTimeline(head, periods, objectCount);
@@ -283,6 +291,9 @@ final class ArchiveVerifier {
                         CheckpointManifest.read(store, checkpoint).pieces()) {
                     verifyCheckpointPiece(piece, download.test(piece.key())).ifPresent(damaged::add);
                 }
+                if (damaged.isEmpty()) {
+                    timeline.history().listedBy(checkpoint).forEach(name -> listedHistoryFiles.put(name, checkpoint));
+                }
             } catch (DamagedObjectException e) {
                 damaged.add(e);
             }
@@ -292,6 +303,66 @@ final class ArchiveVerifier {
                 damaged.forEach(damage -> reportCorruption(damage, affects));
             }
             return damaged.isEmpty();
+        }
+
+        /**
+         * Checks the files that checkpoints list, and the stored files that the entries may add. Removes the checkpoints that
+         * need a damaged file from the list.
+         */
+        private void checkHistoryFiles(List<Checkpoint> intact) throws IOException {
+            SortedMap<String, List<ObjectStore.ListedObject>> files =
+                    timeline.history().copiesByName();
+            files.keySet().removeIf(name -> !listedHistoryFiles.containsKey(name) && !mayAdd(head, name));
+            listedHistoryFiles.keySet().forEach(name -> files.putIfAbsent(name, List.of()));
+            for (Map.Entry<String, List<ObjectStore.ListedObject>> file : files.entrySet()) {
+                String name = file.getKey();
+                objectCount++;
+                progress.onProgress(timeline.id(), doneSteps, totalSteps);
+                Optional<DamagedObjectException> damage = checkHistoryFile(name, file.getValue());
+                if (damage.isEmpty()) {
+                    continue;
+                }
+                Checkpoint newest = listedHistoryFiles.get(name);
+                JournalHead now = timeline.refresh();
+                if (mayAdd(now, name) || (newest != null && now.checkpoints().contains(newest))) {
+                    reportCorruption(damage.get(), "the messages in history file " + name);
+                }
+                long id = HistoryObjects.idOf(name);
+                intact.removeIf(checkpoint ->
+                        id <= checkpoint.index() && newest != null && checkpoint.index() <= newest.index());
+                if (head.restorablePeriods(intact, allLostRanges()).stream()
+                        .anyMatch(period ->
+                                period.from().index() < id && id <= period.to().index())) {
+                    LogPosition before = timeline.positionAt(id - 1);
+                    lostRanges.add(new Gap(before, before));
+                }
+            }
+        }
+
+        private List<Gap> allLostRanges() {
+            return Stream.concat(lostRanges.stream(), head.gaps().stream()).toList();
+        }
+
+        /** Returns whether the entry that adds the file is one that a restore from the journal's checkpoints reads. */
+        private boolean mayAdd(JournalHead journal, String name) {
+            long id = HistoryObjects.idOf(name);
+            return id <= head.lastPosition().index()
+                    && journal.checkpoints().stream().anyMatch(checkpoint -> checkpoint.firstRequiredLogIndex() <= id);
+        }
+
+        private Optional<DamagedObjectException> checkHistoryFile(String name, List<ObjectStore.ListedObject> copies)
+                throws IOException {
+            Predicate<String> suspect = alwaysDownloadKeyFilter.orElse(key -> verifiesContents);
+            if (intactHistoryFiles.contains(name) || copies.stream().noneMatch(copy -> suspect.test(copy.key()))) {
+                return timeline.history().checkSize(name, copies);
+            }
+            try {
+                timeline.history().read(name);
+                intactHistoryFiles.add(name);
+                return Optional.empty();
+            } catch (DamagedObjectException e) {
+                return Optional.of(e);
+            }
         }
 
         private Optional<DamagedObjectException> verifyCheckpointPiece(ObjectRef piece, boolean download)

@@ -51,6 +51,10 @@ public final class JournalWriter {
         return timeline.head();
     }
 
+    public HistoryObjects history() {
+        return timeline.history();
+    }
+
     Timeline timeline() {
         return timeline;
     }

@@ -62,6 +62,10 @@ public final class Timeline {
         return Objects.requireNonNull(head.get());
     }
 
+    public HistoryObjects history() {
+        return new HistoryObjects(journal.store(), journal.layout().groupDirectory());
+    }
+
     /** Reads the newest state from the store. This takes three small requests if nothing has changed. */
     public JournalHead refresh() throws IOException {
         readHead(journal, Optional.of(head()), salvageMode).ifPresent(this::advanceHead);
@@ -167,12 +171,13 @@ public final class Timeline {
      * @param doneBytes receives the number of bytes that are complete, up to {@link Checkpoint#sizeBytes()}
      */
     public void downloadCheckpoint(Checkpoint checkpoint, Path directory, LongConsumer doneBytes) throws IOException {
-        CheckpointManifest manifest = CheckpointManifest.read(journal.store(), checkpoint);
+        List<CheckpointManifest.StateFile> files = CheckpointManifest.read(journal.store(), checkpoint).files().stream()
+                .filter(file -> !file.name().equals(HistoryObjects.LIST_FILE))
+                .toList();
         Files.createDirectories(directory);
         try (Stream<Path> existing = Files.list(directory)) {
-            Set<String> names = manifest.files().stream()
-                    .map(CheckpointManifest.StateFile::name)
-                    .collect(Collectors.toSet());
+            Set<String> names =
+                    files.stream().map(CheckpointManifest.StateFile::name).collect(Collectors.toSet());
             for (Path file : existing.toList()) {
                 if (!names.contains(file.getFileName().toString())) {
                     Files.delete(file);
@@ -180,7 +185,7 @@ public final class Timeline {
             }
         }
         long done = 0;
-        for (CheckpointManifest.StateFile file : manifest.files()) {
+        for (CheckpointManifest.StateFile file : files) {
             try (FileChannel channel = FileChannel.open(
                     directory.resolve(file.name()),
                     StandardOpenOption.CREATE,

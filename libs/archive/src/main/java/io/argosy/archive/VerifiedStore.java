@@ -31,6 +31,11 @@ final class VerifiedStore {
         return store.create(key, Envelope.wrap(key, parts, Sha256.of(parts), keys.newestKey()));
     }
 
+    /** Creates an object, or returns false if its key exists. */
+    boolean create(ObjectRef ref, List<ByteBuffer> content) throws IOException {
+        return store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newestKey()));
+    }
+
     /**
      * Stores content under a key that consists of a prefix and the content's {@linkplain #fingerprint fingerprint}.
      * An object that already has this key comes from an earlier attempt, and is read back to check it.
@@ -112,7 +117,7 @@ final class VerifiedStore {
                 store.delete(trial);
                 store.delete(ref.key());
             }
-            store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newestKey()));
+            create(ref, content);
             read(ref);
         }
         return true;

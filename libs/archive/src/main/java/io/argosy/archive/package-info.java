@@ -15,6 +15,8 @@
  *   <li>No object is overwritten. An object is part of the backup only after a journal record lists it.
  *   <li>The chunks of a timeline hold every entry after its start, in order, except for the recorded gaps.
  *   <li>Every listed checkpoint has all the chunks that it needs.
+ *   <li>History files are the exception to the first rule: all timelines share them, and no record lists them. The writer
+ *       uploads a file before it commits a chunk or checkpoint that needs it.
  *   <li>Every read checks the object's name, size and checksums. A failed check throws an exception with the name.
  * </ul>
  *

@@ -24,6 +24,11 @@ final class ArchiveScrubberTest {
     /** Has the entries of the child timeline only, so those of the parent's chunks differ. */
     private static final ArchiveScrubber.RepairSource ORIGINALS = new ArchiveScrubber.RepairSource() {
         @Override
+        public Optional<List<ByteBuffer>> historyFile(String name) {
+            return Optional.empty();
+        }
+
+        @Override
         public Optional<ChunkBuilder> entries(ChunkRef chunk) {
             return Optional.of(SampleArchive.chunk(
                     "b", chunk.previousPosition(), chunk.lastPosition().index()));

@@ -315,7 +315,7 @@ final class ArchiveSession {
                         .findFirst()
                         .map(period -> period.from().timeMillis())
                         .orElse(0L),
-                head.sizeBytes(),
+                head.sizeBytes() + context.dependencies.state().localHistory().sizeBytes(),
                 progress.verifiedMillis(),
                 progress.detectedCorruption());
     }

@@ -28,10 +28,10 @@ public record BackupEnvironment(
         Supplier<UUID> ids) {
 
     /**
-     * The number of I/O threads that the backup needs: one for each parallel upload, plus four. Those four read the
-     * Raft log, write the backup's journal, handle checkpoints and expiry, and verify the backup.
+     * The number of I/O threads that the backup needs: one for each parallel upload, plus five. Those five read the
+     * Raft log, upload history files, write the backup's journal, handle checkpoints and expiry, and verify the backup.
      */
-    public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 4;
+    public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 5;
 
     /** Opens this broker group's backup in the object store. May block. */
     @FunctionalInterface

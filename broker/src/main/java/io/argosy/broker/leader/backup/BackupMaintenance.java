@@ -192,7 +192,7 @@ final class BackupMaintenance {
     /**
      * Deletes the expired backup objects from the object store. Called once the backup's journal (its list of objects)
      * has recorded them as expired. Also deletes the timelines (earlier histories of the log) that ended before the
-     * cutoff time.
+     * cutoff time, and the history files that no timeline needs.
      */
     void onExpiryCommitted(long committedCutoffMillis) {
         expiryTask.run("delete expired objects", () -> writer.deleteGarbage(DELETIONS_PER_TASK), deleted -> {
@@ -201,7 +201,7 @@ final class BackupMaintenance {
             } else {
                 expiryTask.run(
                         "delete expired timelines",
-                        () -> archive.deleteExpiredTimelines(committedCutoffMillis),
+                        () -> archive.deleteExpiredTimelines(committedCutoffMillis) + archive.deleteExpiredHistory(),
                         objects -> {});
             }
         });

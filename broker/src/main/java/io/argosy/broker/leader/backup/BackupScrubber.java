@@ -5,12 +5,15 @@ import io.argosy.archive.ChunkBuilder;
 import io.argosy.archive.ChunkRef;
 import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.JournalWriter;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link ArchiveScrubber} at {@code backup.scrubBytesPerSecond}, and supplies it with the leader's log and
- * users. Methods run on the backup's event loop unless noted.
+ * Runs the {@link ArchiveScrubber} at {@code backup.scrubBytesPerSecond}, and supplies it with the leader's log,
+ * history files and users. Methods run on the backup's event loop unless noted.
  */
 final class BackupScrubber implements ArchiveScrubber.RepairSource {
 
@@ -132,6 +135,18 @@ final class BackupScrubber implements ArchiveScrubber.RepairSource {
                     .entries());
         } catch (TrimmedException | CorruptEntryException e) {
             log.info("the log lacks the entries of a damaged backup object reason={}", e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Runs on the I/O executor. */
+    @Override
+    public Optional<List<ByteBuffer>> historyFile(String name) {
+        try {
+            return Optional.of(new HistoryUploader(context.dependencies.state(), writer.history())
+                    .read(HistoryFileName.parse(name).orElseThrow()));
+        } catch (IOException | CorruptEntryException e) {
+            log.info("this replica lacks the history file of a damaged backup object reason={}", e.getMessage());
             return Optional.empty();
         }
     }

@@ -1,16 +1,22 @@
 package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.CheckpointUpload;
+import io.argosy.archive.HistoryObjects;
 import io.argosy.archive.JournalWriter;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.history.HistoryFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,11 +32,17 @@ final class CheckpointUploader {
     /** The delay between attempts to take a checkpoint (a state snapshot) while the backup has no usable one. */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** A checkpoint that has been taken, but is not yet committed to the backup. */
-    private record PendingCheckpoint(long index, Path directory, CheckpointUpload upload) {}
+    /**
+     * A checkpoint that has been taken, but is not yet committed to the backup.
+     *
+     * @param filesToUpload the history files that it lists and that the store still lacks
+     */
+    private record PendingCheckpoint(
+            long index, Path directory, CheckpointUpload upload, Deque<HistoryFileName> filesToUpload) {}
 
     private final SessionContext context;
     private final JournalWriter writer;
+    private final HistoryUploader history;
     private final TaskSlot slot;
 
     private Optional<PendingCheckpoint> pending = Optional.empty();
@@ -40,6 +52,7 @@ final class CheckpointUploader {
     CheckpointUploader(SessionContext context, JournalWriter writer) {
         this.context = context;
         this.writer = writer;
+        this.history = new HistoryUploader(context.dependencies.state(), writer.history());
         this.slot = new TaskSlot(context);
     }
 
@@ -55,18 +68,34 @@ final class CheckpointUploader {
         if (pending.isEmpty()) {
             if (mayStart && isDue(progress)) {
                 lastCheckpointNanos = Optional.of(context.nowNanos());
-                // A checkpoint is uploaded in pieces, and pieces that are already in the object store are normally
-                // skipped. If the backup is known to be damaged, upload all pieces again, because any of them may be
-                // affected.
-                boolean reusePieces = progress.detectedCorruption().isEmpty();
-                slot.run("take a checkpoint", () -> takeCheckpoint(reusePieces), taken -> pending = Optional.of(taken));
+                slot.run(
+                        "take a checkpoint",
+                        () -> takeCheckpoint(progress.detectedCorruption()),
+                        taken -> pending = Optional.of(taken));
             }
+        } else if (!pending.get().filesToUpload.isEmpty()) {
+            uploadNextHistoryFile(pending.get().filesToUpload);
         } else if (!uploaded && context.mayUpload()) {
             PendingCheckpoint checkpoint = pending.get();
             long bytesBefore = checkpoint.upload.uploadedBytes();
             slot.run("upload a checkpoint", () -> uploadNext(checkpoint), more -> {
                 uploaded = !more;
                 context.chargeUploadRateLimit(checkpoint.upload.uploadedBytes() - bytesBefore);
+            });
+        }
+    }
+
+    private void uploadNextHistoryFile(Deque<HistoryFileName> files) {
+        HistoryFileName file = files.getFirst();
+        if (history.committedFile(file.id()).isEmpty()) {
+            // The file was dropped. The next checkpoint skips the files that are uploaded by now.
+            abandon();
+            onFinished();
+            lastCheckpointNanos = Optional.empty();
+        } else if (context.mayUpload()) {
+            slot.run("upload a history file", () -> history.upload(file), bytes -> {
+                files.removeFirst();
+                context.chargeUploadRateLimit(bytes);
             });
         }
     }
@@ -84,7 +113,7 @@ final class CheckpointUploader {
     }
 
     /** Writes a snapshot of the state to a local directory, and prepares its upload. Runs on the I/O executor. */
-    private PendingCheckpoint takeCheckpoint(boolean reusePieces) throws IOException {
+    private PendingCheckpoint takeCheckpoint(String knownDamage) throws IOException {
         Path parent = Files.createDirectories(context.environment.checkpointDirectory());
         Path directory = parent.resolve(context.environment.ids().get().toString());
         boolean keep = false;
@@ -92,11 +121,25 @@ final class CheckpointUploader {
             // To restore this snapshot, all log entries that retention has not deleted yet are needed too. Read the
             // first such index before taking the snapshot. The index only grows, so an early read cannot omit an entry.
             long neededFromIndex = context.trimIndex() + 1;
+            // A file that becomes live after this listing is added by a needed entry, and is uploaded with its commit.
+            List<HistoryFileName> files =
+                    context.dependencies.state().history().manifest().filesIn(HistoryFile.State.LIVE).stream()
+                            .map(HistoryFile::name)
+                            .toList();
             long index = context.environment.snapshots().snapshot(directory);
+            HistoryObjects.writeList(
+                    directory, files.stream().map(HistoryFileName::toString).toList());
+            Set<String> stored = files.isEmpty() ? Set.of() : history.objects().storedNames();
+            Deque<HistoryFileName> filesToUpload = new ArrayDeque<>(files);
+            filesToUpload.removeIf(file -> stored.contains(file.toString()) && !knownDamage.contains(file.toString()));
+            // Pieces that are already in the object store are normally skipped. If the backup is known to be damaged,
+            // upload
+            // all pieces again, because any of them may be affected.
+            boolean reusePieces = knownDamage.isEmpty();
             CheckpointUpload upload =
                     writer.beginCheckpoint(index, neededFromIndex, directory, context.term, reusePieces);
             keep = !context.isClosed();
-            return new PendingCheckpoint(index, directory, upload);
+            return new PendingCheckpoint(index, directory, upload, filesToUpload);
         } finally {
             if (!keep) {
                 delete(directory);

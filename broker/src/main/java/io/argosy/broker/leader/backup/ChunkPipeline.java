@@ -4,7 +4,9 @@ import io.argosy.archive.ChunkRef;
 import io.argosy.archive.JournalWriter;
 import io.argosy.archive.LogPosition;
 import io.argosy.broker.leader.backup.ChunkReader.Contents;
+import io.argosy.broker.leader.backup.ChunkReader.FileCommit;
 import io.argosy.broker.leader.backup.SessionContext.AppliedEnd;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.raft.RaftStatus;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -17,6 +19,8 @@ import java.util.stream.Stream;
  * Copies applied Raft log entries to the backup. It reads them sequentially into chunks, each of which becomes one
  * object, and uploads the chunks in parallel. {@link ArchiveSession} then commits the chunks in log order. At most
  * {@link #UPLOADS_MAX} chunks are in memory; later entries wait in the log.
+ *
+ * <p>A chunk can be committed only after the history files that its entries make live are uploaded too.
  *
  * <p>While the backup is current, an upload pauses after each short step, so that it does not delay sends. A backlog is
  * uploaded at full speed (docs/adr/0054).
@@ -46,12 +50,18 @@ final class ChunkPipeline {
         final long pendingSinceMillis = oldestUnreadEntryMillis;
         final long logBytes;
         final boolean hasOnlyBackupProgressEntries;
+        final Deque<FileCommit> filesToUpload;
+
+        /** Whether a file is gone, because a trim has passed the entry that made it live. */
+        boolean lacksFile;
+
         Optional<Contents> entries;
         Optional<ChunkRef> uploadedRef = Optional.empty();
 
         Chunk(Contents contents) {
             logBytes = contents.logBytes();
             hasOnlyBackupProgressEntries = contents.hasOnlyBackupProgressEntries();
+            filesToUpload = new ArrayDeque<>(contents.fileCommits());
             entries = Optional.of(contents);
         }
     }
@@ -60,6 +70,8 @@ final class ChunkPipeline {
     private final JournalWriter writer;
     private final ChunkReader source;
     private final TaskSlot readTask;
+    private final HistoryUploader history;
+    private final TaskSlot historyTask;
     private final Deque<Chunk> chunks = new ArrayDeque<>();
 
     private LogPosition lastRead;
@@ -81,6 +93,8 @@ final class ChunkPipeline {
         this.writer = writer;
         this.source = new ChunkReader(context);
         this.readTask = new TaskSlot(context);
+        this.history = new HistoryUploader(context.dependencies.state(), writer.history());
+        this.historyTask = new TaskSlot(context);
         this.lastRead = last;
         this.lastCommitNanos = context.nowNanos() - COMMIT_INTERVAL.toNanos();
         this.readBytes = context.appliedEnd().bytes()
@@ -115,6 +129,7 @@ final class ChunkPipeline {
                         });
             }
         }
+        uploadNextHistoryFile();
         if (end.index() <= lastRead.index()) {
             return;
         }
@@ -130,6 +145,34 @@ final class ChunkPipeline {
                 && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;
         if (due && hasRoom && !isNextEntryTrimmed() && readTask.isReady() && context.mayUpload()) {
             readChunk(end, hasBacklog);
+        }
+    }
+
+    private void uploadNextHistoryFile() {
+        for (Chunk chunk : chunks) {
+            while (!chunk.filesToUpload.isEmpty()) {
+                if (chunk.lacksFile || !historyTask.isReady()) {
+                    return;
+                }
+                FileCommit commit = chunk.filesToUpload.getFirst();
+                Optional<HistoryFileName> file = history.committedFile(commit.fileId());
+                if (commit.index() <= context.trimIndex()
+                        && file.filter(history::hasIntactCopy).isEmpty()) {
+                    chunk.lacksFile = true;
+                } else if (file.isEmpty()) {
+                    // The commit had no effect, or precedes all checkpoints of the timeline. Any other file is kept
+                    // until
+                    // its commit is backed up or trimmed.
+                    chunk.filesToUpload.removeFirst();
+                } else if (context.mayUpload()) {
+                    historyTask.run("upload a history file", () -> history.uploadIfAbsent(file.get()), bytes -> {
+                        chunk.filesToUpload.removeFirst();
+                        context.chargeUploadRateLimit(bytes);
+                    });
+                } else {
+                    return;
+                }
+            }
         }
     }
 
@@ -157,9 +200,9 @@ final class ChunkPipeline {
         return lastRead.index() < context.trimIndex();
     }
 
-    /** Returns whether the next entry to upload was trimmed and all earlier entries are backed up. */
+    /** Returns whether a trim has made the next entry impossible to back up, and all earlier entries are backed up. */
     boolean mustRecordLogGap() {
-        return isNextEntryTrimmed() && chunks.isEmpty() && !readTask.isRunning();
+        return chunks.isEmpty() ? isNextEntryTrimmed() && !readTask.isRunning() : chunks.getFirst().lacksFile;
     }
 
     /**
@@ -179,7 +222,7 @@ final class ChunkPipeline {
             return List.of();
         }
         return chunks.stream()
-                .takeWhile(chunk -> chunk.uploadedRef.isPresent())
+                .takeWhile(chunk -> chunk.uploadedRef.isPresent() && chunk.filesToUpload.isEmpty())
                 .map(chunk -> chunk.uploadedRef.orElseThrow())
                 .toList();
     }
@@ -209,7 +252,11 @@ final class ChunkPipeline {
     }
 
     Optional<String> problem() {
-        return Stream.concat(chunks.stream().map(chunk -> chunk.uploadTask), Stream.of(readTask))
+        Stream<TaskSlot> uploads = chunks.stream()
+                .flatMap(chunk -> chunk.filesToUpload.isEmpty()
+                        ? Stream.of(chunk.uploadTask)
+                        : Stream.of(chunk.uploadTask, historyTask));
+        return Stream.concat(uploads, Stream.of(readTask))
                 .flatMap(slot -> slot.problem().stream())
                 .findFirst();
     }

@@ -5,9 +5,11 @@ import io.argosy.archive.ChunkBuilder;
 import io.argosy.archive.LogPosition;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -24,6 +26,9 @@ final class ChunkReader {
     private static final int READ_BYTES = 256 << 10;
     private static final int BACKLOG_ENTRIES_PER_READ = 256;
 
+    /** A history file that the entry at an index makes live, unless that entry has no effect. */
+    record FileCommit(long index, long fileId) {}
+
     /**
      * The log entries that are uploaded together as one backup object.
      *
@@ -33,7 +38,11 @@ final class ChunkReader {
      * @param buffer the reusable buffer that holds the payloads, if any
      */
     record Contents(
-            ChunkBuilder entries, long logBytes, boolean hasOnlyBackupProgressEntries, Optional<ByteBuffer> buffer) {}
+            ChunkBuilder entries,
+            long logBytes,
+            boolean hasOnlyBackupProgressEntries,
+            List<FileCommit> fileCommits,
+            Optional<ByteBuffer> buffer) {}
 
     private final SessionContext context;
     private final Queue<ByteBuffer> idleBuffers = new ConcurrentLinkedQueue<>();
@@ -62,6 +71,7 @@ final class ChunkReader {
         ChunkBuilder chunk = new ChunkBuilder(previous);
         long logBytes = 0;
         boolean onlyProgress = true;
+        List<FileCommit> fileCommits = new ArrayList<>();
         while (next <= lastIndex && !chunk.isFull()) {
             List<LogEntry> entries = buffer.isPresent() && buffer.get().remaining() >= READ_BYTES
                     ? readInto(buffer.get(), next, lastIndex)
@@ -81,10 +91,15 @@ final class ChunkReader {
                 logBytes += entry.frameBytes();
                 onlyProgress =
                         onlyProgress && command && Command.kindOf(entry.payload()) == Command.Kind.BACKUP_PROGRESS;
+                if (command && Command.kindOf(entry.payload()) == Command.Kind.COMMIT_FILES) {
+                    CommitHistoryFiles.decode(entry.payload())
+                            .stagedIds()
+                            .forEach(id -> fileCommits.add(new FileCommit(entry.index(), id)));
+                }
                 next++;
             }
         }
-        return new Contents(chunk, logBytes, onlyProgress, buffer);
+        return new Contents(chunk, logBytes, onlyProgress, fileCommits, buffer);
     }
 
     /** Reads at least one entry into the free part of the buffer, and moves the buffer's position past the used bytes. */

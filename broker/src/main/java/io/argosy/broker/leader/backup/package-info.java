@@ -30,6 +30,8 @@
  * <ul>
  *   <li>Only applied entries are uploaded, so a deposed leader can add nothing but committed history.
  *   <li>{@code replicated archivedIndex <= last index in the journal}. Retention relies only on the replicated value.
+ *   <li>A chunk or checkpoint is committed only after the history files that it needs are uploaded. The broker group keeps a
+ *       file until the entry that made it live is backed up or trimmed.
  *   <li>While a hand-over mark is active, the broker group is fenced, unless an operator has accepted two primaries.
  *       {@link io.argosy.broker.leader.backup.BackupControl} withdraws the mark before it lifts a fence.
  *   <li>Objects expire only after a quorum has confirmed the leader, and with a clock that a majority has checked.

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
@@ -19,6 +20,9 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.FileSystemDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +41,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     private record Task(long atMillis, long sequence, Runnable action) {}
 
-    final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
+    final ReplicatedState state;
     final SingleNodeRaft raft;
     final CommandProposer proposer;
     final Archiver archiver;
@@ -46,6 +50,8 @@ final class ArchivingReplica implements ScheduledTaskThread {
     boolean ioStalled;
 
     long term = 1;
+
+    ArchiveKeys keys = ArchiveKeys.NONE;
 
     /** Whether all snapshots have the same content, so that checkpoints share their only piece. */
     boolean snapshotsAreIdentical;
@@ -61,13 +67,19 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     /** @param log the entries that the replica starts with */
     ArchivingReplica(ObjectStore store, BackupConfig config, Path directory, List<LogEntry> log, long recoveryEpoch) {
+        try {
+            state = ReplicatedState.of(
+                    new InMemoryStateStore(), HistoryDirectory.open(new FileSystemDisk(), directory));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         raft = new SingleNodeRaft(state.machine(), log);
         nowMillis = Math.max(1_700_000_000_000L, state.machine().entryTimeMillis() + 1);
         BackupFence fence = new BackupFence("g1", () -> state.backup().current().mode());
         proposer = new CommandProposer(raft, state.machine()::result, fence);
         BackupEnvironment environment = new BackupEnvironment(
                 config,
-                () -> new Archive(store, ArchiveKeys.NONE, "g1"),
+                () -> new Archive(store, keys, "g1"),
                 target -> {
                     long index = raft.status().appliedIndex();
                     Files.writeString(
