@@ -6,7 +6,9 @@ import com.google.protobuf.Message;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import io.argosy.proto.v1.IfExpired;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.protocol.TopicRetention;
 import io.grpc.MethodDescriptor;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,14 @@ final class FeatureLevelCheckTest {
         }
     }
 
+    private static FeatureLevelCheck ofTopic(TopicType type, long ttlMillis, long dedupWindowMillis) {
+        return FeatureLevelCheck.of(TopicInfo.newBuilder()
+                .setType(type)
+                .setTtlMillis(ttlMillis)
+                .setDedupWindowMillis(dedupWindowMillis)
+                .build());
+    }
+
     private static FeatureLevelCheck ofGroup(int factor, IfExpired action) {
         return FeatureLevelCheck.of(ConfigureGroupRequest.newBuilder()
                 .setPriorityFactor(factor)
@@ -32,9 +42,9 @@ final class FeatureLevelCheckTest {
     @Test
     void settingThatAnOlderBrokerWouldIgnoreNeedsLevel18() {
         assertThat(List.of(
-                        FeatureLevelCheck.ofTopic(TopicType.TOPIC_TYPE_PRIORITY, 0, 0),
-                        FeatureLevelCheck.ofTopic(TopicType.TOPIC_TYPE_NORMAL, 1, 0),
-                        FeatureLevelCheck.ofTopic(TopicType.TOPIC_TYPE_NORMAL, 0, 60_000),
+                        ofTopic(TopicType.TOPIC_TYPE_PRIORITY, 0, 0),
+                        ofTopic(TopicType.TOPIC_TYPE_NORMAL, 1, 0),
+                        ofTopic(TopicType.TOPIC_TYPE_NORMAL, 0, 60_000),
                         ofGroup(0, IfExpired.IF_EXPIRED_DEAD_LETTER),
                         ofGroup(100, IfExpired.IF_EXPIRED_DISCARD)))
                 .allMatch(check -> check.problemIn("g1", new AtLevel(17)).isPresent())
@@ -42,10 +52,19 @@ final class FeatureLevelCheckTest {
     }
 
     @Test
+    void foreverAndASizeLimitNeedLevel21() {
+        assertThat(List.of(
+                        TopicInfo.newBuilder().setRetentionMillis(TopicRetention.FOREVER.toMillis()),
+                        TopicInfo.newBuilder().setTtlMillis(1).setRetentionBytes(1)))
+                .map(topic -> FeatureLevelCheck.of(topic.build()))
+                .allMatch(check -> check.problemIn("g1", new AtLevel(20)).isPresent())
+                .allMatch(check -> check.problemIn("g1", new AtLevel(21)).isEmpty());
+    }
+
+    @Test
     void defaultsAreAcceptedAtLowerLevels() {
         assertThat(List.of(
-                        FeatureLevelCheck.ofTopic(TopicType.TOPIC_TYPE_FIFO, 0, 600_000),
-                        ofGroup(100, IfExpired.IF_EXPIRED_DEAD_LETTER)))
+                        ofTopic(TopicType.TOPIC_TYPE_FIFO, 0, 600_000), ofGroup(100, IfExpired.IF_EXPIRED_DEAD_LETTER)))
                 .allMatch(check -> check.problemIn("g1", new AtLevel(17)).isEmpty());
     }
 }
