@@ -119,6 +119,8 @@ public final class Broker implements AutoCloseable {
                 listenerWiring.clientServer.transactionCheckDispatcher()::setCheckSource,
                 ProducerRpcMethods::encodeTransactionCheck,
                 lifecycle);
+        leader.startHistoryFetcher(lifecycle)
+                .setBytesPerSecond(context.raftConfig.limits().catchupBytesPerSecond());
         registerMetrics(replica, leader);
         RegistrationWiring registration = new RegistrationWiring(replica, leader, listenerWiring, lifecycle);
         AdminListener admin = listenerWiring.openAdminPort(

@@ -80,14 +80,21 @@ final class MaintenanceScheduler implements AutoCloseable {
                 CHECK_INTERVAL_MILLIS,
                 CHECK_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
+        retention.setCheckRequester(this::requestRetentionCheck);
         stateMachine.onApplied(entries -> {
-            if (retention.isCheckDueAfterApplying(entries) && retentionRequested.compareAndSet(false, true)) {
-                schedule(0, () -> {
-                    retentionRequested.set(false);
-                    checkRetention();
-                });
+            if (retention.isCheckDueAfterApplying(entries)) {
+                requestRetentionCheck();
             }
         });
+    }
+
+    private void requestRetentionCheck() {
+        if (retentionRequested.compareAndSet(false, true)) {
+            schedule(0, () -> {
+                retentionRequested.set(false);
+                checkRetention();
+            });
+        }
     }
 
     private void schedule(long delayMillis, Runnable task) {

@@ -18,10 +18,12 @@ import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.PreTrimHook;
-import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.leader.retention.TopicBacklogs;
+import io.argosy.broker.leader.retention.legacy.SavingRetention;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.SendHandler;
@@ -49,14 +51,20 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FaultyDisk;
 import io.argosy.wire.access.AuthenticationResult;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
@@ -100,8 +108,17 @@ public final class LeaderFixture {
 
     /** A process that finds this store and this log. */
     public LeaderFixture(StateStore store, List<LogEntry> log) {
+        this(store, log, new FaultyDisk(new SplittableRandom(1)));
+    }
+
+    /** A process that also finds the history files on this disk. */
+    public LeaderFixture(StateStore store, List<LogEntry> log, Disk disk) {
         this.store = store;
-        state = ReplicatedState.of(store);
+        try {
+            state = ReplicatedState.of(store, HistoryDirectory.open(disk, Path.of("/data")));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         features = state.features();
         topics = state.topics();
         queues = state.queues();
@@ -120,16 +137,18 @@ public final class LeaderFixture {
     /** Creates the retention of a log with a fixed capacity, for which no consumer group has expired. */
     public LogRetention retention(long logBytesMax, int segmentBytes, PreTrimHook beforeTrim) {
         LogCapacity capacity = LogCapacity.fixed(logBytesMax);
-        return new LogRetention(
+        var dependencies = new LogRetention.Dependencies(
                 raft,
                 messageLog,
                 state,
                 proposer,
-                reserveAllocator(capacity, group -> false),
+                spaceMonitor(capacity, group -> false),
                 beforeTrim,
                 preTrimCopier(),
+                new CallingThread(),
                 RetentionConfig.of(capacity, segmentBytes),
                 clock);
+        return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }
 
     /** Does all its work on the calling thread. */
@@ -146,18 +165,12 @@ public final class LeaderFixture {
                 return () -> {};
             }
         };
-        return new PreTrimCopier(proposer, state, messageLog, pendingReader, Runnable::run, withoutDelay, clock);
+        return new PreTrimCopier(proposer, state, pendingReader, Runnable::run, withoutDelay, clock);
     }
 
-    /** Returns the allocator of the reserve pool for a log of the given capacity. */
-    public ReserveAllocator reserveAllocator(LogCapacity capacity, Predicate<String> expired) {
-        return new ReserveAllocator(
-                raft,
-                state,
-                new TopicBacklogs(state, expired, () -> 0),
-                capacity,
-                state.savedMessages()::bytesOf,
-                state.savedMessages()::totalBytes);
+    /** Returns the space monitor for a log of the given capacity. */
+    public SpaceMonitor spaceMonitor(LogCapacity capacity, Predicate<String> expired) {
+        return new SpaceMonitor(raft, state, new TopicBacklogs(state, expired, () -> 0), capacity);
     }
 
     public long commit(Command command) {

@@ -27,6 +27,7 @@ import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.history.HistoryFetcher;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.metadata.LocalMetadataLeader;
 import io.argosy.broker.leader.metadata.MetadataLeader;
@@ -46,14 +47,15 @@ import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.OrphanedMessageCanceler;
 import io.argosy.broker.leader.retention.PendingMessageBudget;
 import io.argosy.broker.leader.retention.PreTrimCopier;
-import io.argosy.broker.leader.retention.ReserveAllocator;
-import io.argosy.broker.leader.retention.ReserveGate;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.TopicBacklogs;
+import io.argosy.broker.leader.retention.TopicSpaceGate;
 import io.argosy.broker.leader.retention.TopicTruncator;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
+import io.argosy.broker.leader.retention.legacy.SavingRetention;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.TransactionCheckSource;
 import io.argosy.broker.leader.share.QueueAssignmentCoordinator;
@@ -149,9 +151,9 @@ public final class LeaderWiring {
     private final SpaceReporter space;
     private final UnreadDeletionMonitor deletionMonitor;
     private final PendingMessageReader pendingMessages;
-    private final ReserveAllocator reserves;
+    private final SpaceMonitor reserves;
     private final LogRetention retention;
-    private final ReserveGate gate;
+    private final TopicSpaceGate gate;
     private final OrphanedMessageCanceler orphanedMessageCanceler;
     private final Archiver archiver;
     private final FeatureLevelComponents featureLevelComponents;
@@ -261,14 +263,8 @@ public final class LeaderWiring {
         deletionMonitor = new UnreadDeletionMonitor(
                 state.consumerGroups(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
-        reserves = new ReserveAllocator(
-                node,
-                state,
-                backlogs,
-                dependencies.retention.capacity(),
-                state.savedMessages()::bytesOf,
-                state.savedMessages()::totalBytes);
-        retention = new LogRetention(
+        reserves = new SpaceMonitor(node, state, backlogs, dependencies.retention.capacity());
+        var retentionDependencies = new LogRetention.Dependencies(
                 node,
                 dependencies.log,
                 state,
@@ -276,20 +272,17 @@ public final class LeaderWiring {
                 reserves,
                 service::deadLetterExpiringMessages,
                 new PreTrimCopier(
-                        proposer,
-                        state,
-                        dependencies.log,
-                        pendingMessages,
-                        dependencies.executors.workers(),
-                        dependencies.timers,
-                        clock),
+                        proposer, state, pendingMessages, dependencies.executors.workers(), dependencies.timers, clock),
+                lifecycle.add("history jobs", dependencies.executors.newTimer("history-job")),
                 dependencies.retention,
                 clock);
-        space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state.savedMessages());
-        gate = new ReserveGate(
+        retention = new LogRetention(
+                retentionDependencies, spaceGate -> new SavingRetention(retentionDependencies, spaceGate));
+        space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state);
+        gate = new TopicSpaceGate(
                 state,
                 backlogs,
-                reserves::lastPool,
+                reserves::lastLimits,
                 retention.gate(),
                 dependencies.timers,
                 () -> leadership.view().isLeader());
@@ -337,7 +330,7 @@ public final class LeaderWiring {
                 clock,
                 dependencies.executors.workers());
         service.setExpiryWriteGate(gate);
-        PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
+        PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastLimits, clock);
         orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
@@ -453,6 +446,14 @@ public final class LeaderWiring {
             noEffectExplainer.replicateConsumeModes();
             metadataReplicator.flush();
         }
+    }
+
+    /** Starts downloading the history files that this replica lacks. Call this once the Raft node runs. */
+    public HistoryFetcher startHistoryFetcher(ComponentLifecycle lifecycle) {
+        return lifecycle.add(
+                "history downloads",
+                new HistoryFetcher(
+                        dependencies.node, dependencies.state, dependencies.executors.newTimer("history-download")));
     }
 
     /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #startSchedulers}. */
@@ -596,12 +597,12 @@ public final class LeaderWiring {
         return pendingMessages;
     }
 
-    public ReserveAllocator reserves() {
+    public SpaceMonitor reserves() {
         return reserves;
     }
 
     /** Returns the gate that every send passes. */
-    public ReserveGate gate() {
+    public TopicSpaceGate gate() {
         return gate;
     }
 
@@ -627,7 +628,9 @@ public final class LeaderWiring {
 
     /** Returns the topics to warn about; none on a follower. Does not block. */
     public List<TopicAtRisk> topicsAtRisk() {
-        return TopicAtRisk.find(reserves.latestAllocation(), retention.gate().logUsedRatio());
+        return reserves.latestPolicy()
+                .map(policy -> TopicAtRisk.find(policy, retention.gate().logUsedRatio()))
+                .orElse(List.of());
     }
 
     public UnreadDeletionMonitor deletionMonitor() {

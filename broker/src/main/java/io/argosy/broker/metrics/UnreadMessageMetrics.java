@@ -52,12 +52,16 @@ public final class UnreadMessageMetrics {
         sources.deletions.topicLosses().stream()
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
-        sources.topicsAtRiskGauge.get().stream().limit(TOPICS_MAX).forEach(risk -> {
-            String topic = risk.topic().name();
-            risks.put(
-                    topic,
-                    topicAtRiskGaugeRow(topic, risk.largestBacklog().topic().name(), 1));
-        });
+        sources.topicsAtRiskGauge.get().stream()
+                .filter(risk -> risk.consequence() != TopicAtRisk.Consequence.SHORTENS_RETENTION)
+                .limit(TOPICS_MAX)
+                .forEach(risk -> {
+                    String topic = risk.topic().name();
+                    risks.put(
+                            topic,
+                            topicAtRiskGaugeRow(
+                                    topic, risk.largestBacklog().topic().name(), 1));
+                });
         deletedCounters.update(counted ? counts : Map.of());
         topicsAtRiskGauge.register(List.copyOf(risks.values()), true);
     }

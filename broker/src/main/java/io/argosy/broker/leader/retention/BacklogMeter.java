@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
@@ -10,9 +11,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the backlog of one topic. It remembers the positions that it has read from the queue index, so that a queue
- * costs a store read only if its first unread message has changed. The lock guards these positions; callers are
- * request threads, which may block.
+ * Measures the backlog of one topic. It remembers the positions that it has read from the queue index, so that a queue costs a read
+ * only if its first unread message has changed. The lock guards these positions; callers are request threads, which may block.
  */
 final class BacklogMeter {
 
@@ -22,22 +22,13 @@ final class BacklogMeter {
     /** By queue ID, the first unread message at the last measurement. */
     private @Nullable MessagePosition[] firstUnread = {};
 
-    /**
-     * By queue ID, the first message that was still in the log, for queues with saved unread messages. If there was
-     * none, the position has the queue's end offset and log index 0.
-     */
-    private final Map<Integer, MessagePosition> firstLogPositionsByQueue = new HashMap<>();
-
-    /** The queues below this ID are known to have no retained message from before feature level 16. */
-    private int queuesWithKnownSizes;
-
     BacklogMeter(QueueIndex queues, int topicId) {
         this.queues = queues;
         this.topicId = topicId;
     }
 
     /**
-     * Measures the topic. May block on the state store.
+     * Measures the topic. May block on the disk.
      *
      * @param sizesOn whether new messages get a size in the queue index
      */
@@ -45,81 +36,63 @@ final class BacklogMeter {
         if (firstUnread.length < topic.queueCount()) {
             firstUnread = Arrays.copyOf(firstUnread, topic.queueCount());
         }
-        long trimIndex = queues.trimIndex();
         Map<Integer, Long> offsets = new HashMap<>();
         Optional<String> slowestGroup = Optional.empty();
-        long oldestLogIndex = TopicBacklog.NOTHING_UNREAD;
+        MessagePosition oldest = null;
+        long oldestUnreadLogIndex = TopicBacklog.NOTHING_UNREAD;
+        long retainedBytes = 0;
         long unreadBytes = 0;
-        long unreadLogBytes = 0;
+        boolean sizesKnown = sizesOn;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            MessagePosition first = findFirstUnread(queueId, slowest.offset(queueId));
+            MessagePosition first =
+                    queues.firstMessageAtOrAfter(topicId, queueId, 0).orElse(null);
             if (first == null) {
                 continue;
             }
-            offsets.put(queueId, first.offset());
-            if (first.logIndex() < oldestLogIndex) {
-                oldestLogIndex = first.logIndex();
-                slowestGroup = slowest.group(queueId);
-            }
-            MessagePosition inLog = first.logIndex() > trimIndex ? first : findFirstInLog(queueId, trimIndex);
+            MessagePosition unread = findFirstUnread(queueId, Math.max(first.offset(), slowest.offset(queueId)));
             // The end is 0 if the topic was deleted permanently in the meantime.
             long endBytes = queues.cumulativeQueueBytes(topicId, queueId);
-            unreadBytes += Math.max(0, endBytes - first.queueBytesBefore());
-            unreadLogBytes += inLog == null ? 0 : Math.max(0, endBytes - inLog.queueBytesBefore());
+            retainedBytes += Math.max(0, endBytes - first.queueBytesBefore());
+            sizesKnown &= first.hasSize();
+            oldest = oldest == null || first.logIndex() < oldest.logIndex() ? first : oldest;
+            if (unread != null) {
+                offsets.put(queueId, unread.offset());
+                unreadBytes += Math.max(0, endBytes - unread.queueBytesBefore());
+                if (unread.logIndex() < oldestUnreadLogIndex) {
+                    oldestUnreadLogIndex = unread.logIndex();
+                    slowestGroup = slowest.group(queueId);
+                }
+            }
         }
-        // The topic's part of the log is an estimate near the trim index, whereas its unread bytes are exact.
-        long storedBytes = Math.max(queues.logBytes(topicId), unreadLogBytes) + unreadBytes - unreadLogBytes;
+        HistoryUsage.TopicUsage moved = queues.historyUsage().of(topicId);
+        long savedBytes = queues.savedMessages().bytesOf(topicId);
+        long logBytes = Math.max(sizesKnown ? 0 : savedBytes, retainedBytes - moved.retainedLogBytes());
+        long physicalBytes = logBytes + moved.retainedBytes();
+        // Moved messages can take more or less space than in the log. The unread ones are assumed to change like all.
+        long physicalUnreadBytes = physicalBytes == retainedBytes || retainedBytes == 0
+                ? (offsets.isEmpty() ? 0 : Math.max(unreadBytes, physicalBytes - retainedBytes))
+                : (long) (physicalBytes * ((double) unreadBytes / retainedBytes));
         return new TopicBacklog(
                 topic,
-                storedBytes,
-                unreadBytes,
-                unreadLogBytes,
-                !sizesOn || hasMessagesOfUnknownSize(topic),
+                // The topic's part of the log is an estimate near the trim index, whereas its retained bytes are exact.
+                Math.max(physicalBytes, queues.logBytes(topicId) + savedBytes + moved.storedBytes()),
+                physicalBytes,
+                logBytes,
+                Math.min(physicalBytes, physicalUnreadBytes),
+                !sizesKnown,
                 offsets,
                 slowestGroup,
-                oldestLogIndex);
+                oldestUnreadLogIndex,
+                Optional.ofNullable(oldest));
     }
 
     /** Returns the first retained message at or after the offset; null if there is none. */
     private @Nullable MessagePosition findFirstUnread(int queueId, long offset) {
-        long end = queues.maxOffset(topicId, queueId);
-        long from = offset >= end ? end : Math.max(offset, queues.minOffset(topicId, queueId));
         MessagePosition known = firstUnread[queueId];
-        if (from >= end) {
-            firstUnread[queueId] = null;
-        } else if (known == null || known.offset() != from) {
-            firstUnread[queueId] = positionFrom(queueId, from);
+        if (known == null || known.offset() != offset) {
+            firstUnread[queueId] =
+                    queues.firstMessageAtOrAfter(topicId, queueId, offset).orElse(null);
         }
         return firstUnread[queueId];
-    }
-
-    /** Returns the first retained message after the trim index; null if there is none. */
-    private @Nullable MessagePosition findFirstInLog(int queueId, long trimIndex) {
-        MessagePosition known = firstLogPositionsByQueue.get(queueId);
-        if (known != null && known.logIndex() > trimIndex) {
-            return known;
-        }
-        if (known != null && known.offset() == queues.maxOffset(topicId, queueId)) {
-            return null;
-        }
-        long offset = queues.firstOffsetFromLogIndex(topicId, queueId, trimIndex + 1);
-        MessagePosition found = positionFrom(queueId, offset);
-        firstLogPositionsByQueue.put(queueId, found == null ? new MessagePosition(offset, 0, 0, 0, 0, false) : found);
-        return found;
-    }
-
-    private @Nullable MessagePosition positionFrom(int queueId, long offset) {
-        return queues.firstMessageAtOrAfter(topicId, queueId, offset).orElse(null);
-    }
-
-    /** Messages without a size are the oldest of their queue, and a queue that has none never gets one again. */
-    private boolean hasMessagesOfUnknownSize(TopicView topic) {
-        while (queuesWithKnownSizes < topic.queueCount()
-                && queues.firstMessageAtOrAfter(topicId, queuesWithKnownSizes, 0)
-                        .map(MessagePosition::hasSize)
-                        .orElse(true)) {
-            queuesWithKnownSizes++;
-        }
-        return queuesWithKnownSizes < topic.queueCount();
     }
 }

@@ -4,7 +4,7 @@ import io.argosy.broker.state.command.Command;
 import java.util.Optional;
 
 /** One kind of message that {@link PreTrimCopier} must copy to the state store before a trim. */
-interface CopySource {
+public interface CopySource {
 
     /**
      * The next command of a source, and how far it lets a trim go.

@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
 /**
- * Determines the maximum size of the log. It is queried on every retention check, because other files also use the
+ * Determines the storage limit, which covers the log and the history files. It is queried on every retention check, because other files also use the
  * disk.
  */
 @FunctionalInterface
@@ -18,18 +18,10 @@ public interface LogCapacity {
     /**
      * Returns the size in bytes at which the log counts as full.
      *
-     * @param logBytes the current size of the log
+     * @param logBytes the current size of the log and the history files
      * @param spareBytes the size of trimmed files whose space can be reclaimed
      */
     long logBytesMax(long logBytes, long spareBytes);
-
-    /**
-     * Returns the disk space that can be spared for unread messages of {@code refuse} topics beyond their reserves. The
-     * parameters are those of {@link #logBytesMax}.
-     */
-    default long spareBytesBeyondReserves(long logBytes, long spareBytes) {
-        return 0;
-    }
 
     /** Describes for operators what limits the log, and how to raise the limit. */
     default String describeLimit() {

@@ -1,16 +1,17 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.history.JobSteps;
+import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
-import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.queue.QueueIndex;
-import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.store.BrokerStateMachine;
-import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.broker.state.topic.TopicTable.RetentionRange;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -18,29 +19,29 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftStatus;
+import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces retention by age and by log size. The leader proposes trims (deletions of the log's oldest entries), so that
- * all replicas hide the same messages (D11). Each replica then deletes its own segment files. {@link #check} runs every
- * few seconds and whenever {@link #isCheckDueAfterApplying} returns true, on one thread that may block on disk I/O. Other
- * methods are callable from any thread unless noted.
+ * Checks the size and age of this replica's storage. The leader passes each check to the handler for the feature level, which
+ * proposes the deletions, so that all replicas hide the same messages (D11). Each replica then deletes its own files. {@link #check}
+ * runs every few seconds and whenever it is requested, on one thread that may block on disk I/O. Other methods are callable from
+ * any thread unless noted.
  *
- * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers
- * one extra segment.
+ * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers one extra
+ * segment.
  *
- * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the
- * hard threshold goes further, so that sends never wait for the backup. Applying that trim records a gap. The backup
- * postpones only the deletion: messages are copied and topics are rejected as if the trim took place (docs/adr/0054).
+ * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the hard threshold
+ * goes further, so that sends never wait for the backup. Applying that trim records a gap (docs/adr/0054).
  */
 public final class LogRetention {
 
@@ -69,83 +70,97 @@ public final class LogRetention {
     /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
     private static final double LOG_GROWTH_RATIO_PER_CHECK = 0.01;
 
-    /** The interval at which saved messages that were read or have expired are released, while no trim is due. */
-    private static final long SAVED_MESSAGE_RELEASE_MILLIS = 5000;
+    /** The interval at which the leader measures the topics while the log does not grow. */
+    private static final long IDLE_RUN_INTERVAL_MILLIS = 5000;
 
     private static final int TIMESTAMP_READ_BYTES = 64 << 10;
 
+    /**
+     * @param preTrimHook dead-letters the delivered but unacknowledged messages that are about to be deleted
+     * @param copier copies the pending messages to the state store before a trim
+     * @param jobThread runs the steps that delete and move messages
+     */
+    public record Dependencies(
+            RaftNode raft,
+            MessageLog log,
+            ReplicatedState state,
+            CommandProposer proposer,
+            SpaceMonitor space,
+            PreTrimHook preTrimHook,
+            PreTrimCopier copier,
+            ScheduledTaskThread jobThread,
+            RetentionConfig config,
+            InstantSource clock) {}
+
     private final RaftNode raft;
     private final MessageLog messageLog;
-    private final CommandProposer proposer;
+    private final ReplicatedState state;
     private final BrokerStateMachine stateMachine;
     private final QueueIndex queues;
-    private final TopicTable topics;
-    private final BackupTable backup;
-    private final ReserveAllocator reserves;
     private final LogSpaceGate gate;
-    private final UnackedTrimLossFinder lossFinder;
-    private final PreTrimHook preTrimHook;
-    private final PreTrimCopier copier;
-    private final SavedMessageReleaser releaser;
+    private final HistoryRetention historyRetention;
+    private final RetentionCheck.Handler legacyRetention;
     private final RetentionConfig config;
     private final InstantSource clock;
 
-    private volatile boolean proposing;
+    private volatile Runnable checkRequester = () -> {};
+    private volatile boolean running;
     private volatile boolean waitingForBackup;
-    /** Whether the last trim stopped at uncopied messages. The next check continues it, even if no trim is due. */
-    private volatile boolean lastTrimIncomplete;
+    private volatile Optional<String> runFailure = Optional.empty();
 
-    /** The maximum size of the log at the last retention check; 0 until the first. */
+    /** Whether the last run may have left work. The next check continues it, even if nothing else is due. */
+    private volatile boolean runContinues;
+
+    /** The storage limit at the last retention check; 0 until the first. */
     private volatile long capacityBytes;
 
-    // The bytes applied since a retention check was last triggered. Used only on the applier thread.
+    private volatile long nextAgeCheckMillis;
+
+    // Used only on the applier thread.
     private long bytesSinceLastCheck;
     private long seenTrimIndex;
 
     private boolean shortOfSpace;
     private boolean deletingSegments;
     private long segmentsDeletedUpToIndex;
-    private long nextAgeCheckMillis;
-    private long lastSavedMessageReleaseMillis;
+    private long lastRunMillis;
+    private long lastRunUsedBytes;
+
+    /** The oldest manifest whose dropped files may still exist. They are deleted once the flushed state includes it. */
+    private @Nullable HistoryManifest unflushedManifest;
 
     // The last term in which a check found this replica leading, and the end of its log at the first such check.
     private long leadingTerm = -1;
     private long lastIndexAtTermStart;
 
-    /**
-     * Creates the retention logic of one replica.
-     *
-     * @param reserves decides which unread messages survive a trim by size
-     * @param preTrimHook runs before a log trim, to dead-letter the delivered but unacknowledged messages that it would
-     *     delete
-     * @param copier runs before a log trim, to copy the messages that must survive it to the state store
-     */
-    public LogRetention(
-            RaftNode raft,
-            MessageLog messageLog,
-            ReplicatedState state,
-            CommandProposer proposer,
-            ReserveAllocator reserves,
-            PreTrimHook preTrimHook,
-            PreTrimCopier copier,
-            RetentionConfig config,
-            InstantSource clock) {
-        this.raft = raft;
-        this.messageLog = messageLog;
-        this.proposer = proposer;
+    /** @param legacy creates the handler for feature levels below 21 */
+    public LogRetention(Dependencies dependencies, Function<LogSpaceGate, RetentionCheck.Handler> legacy) {
+        this.raft = dependencies.raft;
+        this.messageLog = dependencies.log;
+        this.state = dependencies.state;
         this.stateMachine = state.machine();
         this.queues = state.queues();
-        this.topics = state.topics();
-        this.backup = state.backup();
-        this.reserves = reserves;
-        this.gate = new LogSpaceGate(raft, config, copier::problem);
-        this.lossFinder = new UnackedTrimLossFinder(state.consumerGroups(), queues);
-        this.preTrimHook = preTrimHook;
-        this.copier = copier;
-        this.releaser = new SavedMessageReleaser(
-                proposer, state, preTrimHook, this::isLogTooFullForDeadLettering, copier.workers(), clock);
-        this.config = config;
-        this.clock = clock;
+        this.config = dependencies.config;
+        this.clock = dependencies.clock;
+        this.gate = new LogSpaceGate(
+                raft, config, () -> dependencies.copier.problem().or(() -> runFailure));
+        this.historyRetention = new HistoryRetention(dependencies, gate);
+        this.legacyRetention = legacy.apply(gate);
+    }
+
+    /** Sets the action that makes {@link #check} run soon. It must not block. */
+    public void setCheckRequester(Runnable requester) {
+        checkRequester = requester;
+    }
+
+    /** Returns the size of the history files that this process has written as the leader. */
+    public long writtenHistoryBytes() {
+        return historyRetention.movedBytes();
+    }
+
+    /** Returns whether the leader is still acting on a check. */
+    public boolean isRunning() {
+        return running;
     }
 
     /** Returns the gate that rejects sends for lack of space. */
@@ -170,7 +185,7 @@ public final class LogRetention {
         seenTrimIndex = trimIndex;
         if (capacityBytes > 0) {
             // The previous check may still be running, and sends must not fill the disk meanwhile.
-            gate.onLogMeasured(raft.status().logBytes(), capacityBytes);
+            gate.onLogMeasured(raft.status().logBytes() + state.localHistory().sizeBytes(), capacityBytes);
         }
         return true;
     }
@@ -180,25 +195,47 @@ public final class LogRetention {
      * one thread.
      */
     public void check() {
+        deleteDroppedFiles();
         RaftStatus status = raft.status();
-        long logBytesMax = Math.max(1, config.capacity().logBytesMax(status.logBytes(), status.spareSegmentBytes()));
-        double usedRatio = (double) status.logBytes() / logBytesMax;
-        capacityBytes = logBytesMax;
+        long usedBytes = status.logBytes() + state.localHistory().sizeBytes();
+        long limitBytes = Math.max(1, config.capacity().logBytesMax(usedBytes, status.spareSegmentBytes()));
+        double usedRatio = (double) usedBytes / limitBytes;
+        capacityBytes = limitBytes;
         shortOfSpace = usedRatio >= config.trimAtUsedRatio();
-        gate.onLogMeasured(status.logBytes(), logBytesMax);
+        gate.onLogMeasured(usedBytes, limitBytes);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
-        if (!status.isLeader() || !shortOfSpace) {
-            gate.clearTrimBlockers();
+        if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
+            gate.setTrimBlockers(List.of());
         }
-        waitingForBackup = false;
+        waitingForBackup &= status.isLeader() && shortOfSpace;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
         // This log may hold messages that never reached the standby.
         if (status.isLeader()
                 && hasAppliedEarlierTerms(status)
-                && !proposing
+                && !running
                 && !deletingSegments
-                && !backup.current().mode().isFenced()) {
-            proposeTrim(status, usedRatio, logBytesMax);
+                && !state.backup().current().mode().isFenced()) {
+            runIfDue(status, usedBytes, limitBytes);
+        }
+    }
+
+    private void deleteDroppedFiles() {
+        HistoryManifest manifest = unflushedManifest == null ? state.history().manifest() : unflushedManifest;
+        unflushedManifest = null;
+        if (state.localHistory().directory().names().stream().noneMatch(manifest::hasDropped)) {
+            return;
+        }
+        if (shortOfSpace && stateMachine.durableAppliedIndex() < manifest.lastCommandIndex()) {
+            stateMachine.flush();
+        }
+        if (stateMachine.durableAppliedIndex() < manifest.lastCommandIndex()) {
+            unflushedManifest = manifest;
+            return;
+        }
+        try {
+            state.localHistory().deleteDroppedFiles(manifest);
+        } catch (IOException e) {
+            log.warn("cannot delete a history file; the next start tries again cause={}", e.toString());
         }
     }
 
@@ -226,7 +263,7 @@ public final class LogRetention {
             nextAgeCheckMillis = 0;
             check();
         }
-        return nextAgeCheckMillis >= wantedMillis && !proposing;
+        return nextAgeCheckMillis >= wantedMillis && !running;
     }
 
     /**
@@ -261,11 +298,15 @@ public final class LogRetention {
         if (status.firstIndex() > trimIndex) {
             return false;
         }
-        if (usedRatio >= config.trimAtUsedRatio() && stateMachine.durableAppliedIndex() < trimIndex) {
-            PhaseTimer phases = new PhaseTimer(clock);
+        if (usedRatio >= HistoryPlanner.EARLY_MOVE_RATIO
+                && trimIndex > segmentsDeletedUpToIndex
+                && stateMachine.durableAppliedIndex() < trimIndex) {
+            long startMillis = clock.millis();
             stateMachine.flush();
-            phases.endPhase("flush");
-            log.info("flushed the state store for a trim upToIndex={} {}", trimIndex, phases);
+            log.info(
+                    "flushed the state store for a trim upToIndex={} flushMs={}",
+                    trimIndex,
+                    clock.millis() - startMillis);
         }
         long upTo = Math.min(trimIndex, stateMachine.durableAppliedIndex());
         raft.trim(upTo);
@@ -274,89 +315,80 @@ public final class LogRetention {
         return more;
     }
 
-    private void proposeTrim(RaftStatus status, double usedRatio, long logBytesMax) {
-        PhaseTimer phases = new PhaseTimer(clock);
+    private void runIfDue(RaftStatus status, long usedBytes, long limitBytes) {
         long now = clock.millis();
-        boolean ageIsDue = now >= nextAgeCheckMillis;
-        BackupState backedUp = backup.current();
-        long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
-        // List the saved queues before the backlogs are measured, so that no measurement is older than what it
-        // releases.
-        List<SavedQueue> saved = queues.savedMessages().queues();
-        long bySize = 0;
-        Optional<SizeTrim> sizeTrim = Optional.empty();
-        if (usedRatio >= config.trimAtUsedRatio()) {
-            long wanted = indexToShrinkTo(config.trimAtUsedRatio() - TRIM_HYSTERESIS_RATIO, status, logBytesMax);
-            waitingForBackup = wanted > archivedIndex;
-            gate.setTrimWaitsForBackup(waitingForBackup);
-            if (usedRatio >= config.hardTrimRatio() && !waitingForBackup) {
-                // The larger margin is not worth a gap in the backup.
-                wanted = Math.min(
-                        indexToShrinkTo(config.hardTrimRatio() - HARD_TRIM_MARGIN, status, logBytesMax), archivedIndex);
-            }
-            sizeTrim = Optional.of(plan(wanted, status, usedRatio, logBytesMax));
-            bySize = sizeTrim.get().upToIndex;
-        }
-        long byAge = ageIsDue || lastTrimIncomplete ? Math.min(lastExpiredIndex(status, now), archivedIndex) : 0;
-        lastTrimIncomplete = false;
-        // Do not wait for slow followers before deleting log entries. A follower that still needs those entries gets a
-        // snapshot instead.
-        long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());
-        if (ageIsDue) {
-            nextAgeCheckMillis = now + config.ageCheckInterval().toMillis();
-        }
-        // If topics have different retention periods, propose the deletion (trim) command even when no log entry can be
-        // deleted. The command's timestamp still expires messages in the topics with shorter retention.
-        boolean floorsMove = ageIsDue
-                && topics.retentionRangeAt(now)
-                        .filter(range -> !range.minRetention().equals(range.maxRetention()))
-                        .isPresent();
-        boolean trims = bounded > queues.trimIndex();
-        boolean releases = !saved.isEmpty()
-                && (trims || ageIsDue || Math.abs(now - lastSavedMessageReleaseMillis) >= SAVED_MESSAGE_RELEASE_MILLIS);
-        if (!trims && !floorsMove && !releases) {
+        double usedRatio = (double) usedBytes / limitBytes;
+        boolean hasHistoryFiles = state.features().isOn(Feature.HISTORY_FILES);
+        boolean expiryIsDue = now >= nextAgeCheckMillis;
+        // Measuring all queues is expensive, and deleted data can keep the storage above the trim threshold for long.
+        boolean hasGrown = usedRatio >= HistoryPlanner.EARLY_MOVE_RATIO
+                && Math.abs(usedBytes - lastRunUsedBytes) >= LOG_GROWTH_RATIO_PER_CHECK / 2 * limitBytes;
+        boolean isIdle = !hasGrown
+                && usedRatio < config.throttleAtUsedRatio()
+                && Math.abs(now - lastRunMillis) < IDLE_RUN_INTERVAL_MILLIS;
+        if (hasHistoryFiles && !expiryIsDue && !runContinues && !waitingForBackup && isIdle) {
             return;
         }
-        // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
-        Optional<TrimPlan> plan =
-                bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
-        long copyBytesMax = Math.min(PRE_TRIM_COPY_BYTES_MAX, (long) (preTrimCopyBudgetRatio(usedRatio) * logBytesMax));
-        long deletableIndex =
-                usedRatio >= config.hardTrimRatio() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
-        // The steps below run later. If another leader has changed the state by then, the plan is out of date.
-        BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
-        LongConsumer trim = copiedIndex -> {
-            phases.endPhase("copy");
-            lastTrimIncomplete = copiedIndex < bounded;
-            long upToIndex = Math.min(copiedIndex, deletableIndex);
-            if (upToIndex > queues.trimIndex() || floorsMove) {
-                propose(now, upToIndex, usedRatio, planIsCurrent, phases);
-            } else {
-                proposing = false;
-            }
-        };
-        Consumer<Boolean> copy = released -> {
-            phases.endPhase("release");
-            if (released && trims) {
-                copier.copy(
-                        bounded, plan.map(TrimPlan::backlogsToSaveBeforeTrim).orElse(List.of()), copyBytesMax, trim);
-            } else {
-                trim.accept(queues.trimIndex());
-            }
-        };
-        phases.endPhase("plan");
-        proposing = true;
-        if (releases) {
-            lastSavedMessageReleaseMillis = now;
-            ReserveAllocation allocation = sizeTrim.map(SizeTrim::allocation).orElseGet(reserves::refresh);
-            releaser.release(
-                    saved,
-                    allocation.backlogs(),
-                    topicId -> plan.isEmpty() || plan.get().keepsSavedMessages(topicId),
-                    planIsCurrent,
-                    copy);
-        } else {
-            copy.accept(true);
+        lastRunMillis = now;
+        lastRunUsedBytes = usedBytes;
+        BackupState backedUp = state.backup().current();
+        long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
+        // Do not wait for slow followers. A follower that still needs the deleted entries gets a snapshot instead.
+        long bySize = shortOfSpace
+                ? indexToShrinkTo(config.trimAtUsedRatio() - TRIM_HYSTERESIS_RATIO, status, usedBytes, limitBytes)
+                : 0;
+        waitingForBackup = bySize > archivedIndex;
+        gate.setTrimWaitsForBackup(waitingForBackup);
+        if (usedRatio >= config.hardTrimRatio() && !waitingForBackup) {
+            // The larger margin is not worth a gap in the backup.
+            bySize = Math.min(
+                    indexToShrinkTo(config.hardTrimRatio() - HARD_TRIM_MARGIN, status, usedBytes, limitBytes),
+                    archivedIndex);
+        }
+        var check = new RetentionCheck(
+                now,
+                status.appliedIndex(),
+                limitBytes,
+                usedRatio,
+                expiryIsDue,
+                bySize,
+                expiryIsDue || runContinues ? Math.min(lastOldIndex(status, now), archivedIndex) : 0,
+                usedRatio >= config.hardTrimRatio()
+                        ? Math.max(bySize, archivedIndex)
+                        : Math.max(archivedIndex, queues.trimIndex()),
+                Math.min(PRE_TRIM_COPY_BYTES_MAX, (long) (preTrimCopyBudgetRatio(usedRatio) * limitBytes)),
+                () -> raft.status().term() == status.term()
+                        && state.features().isOn(Feature.HISTORY_FILES) == hasHistoryFiles);
+        if (expiryIsDue) {
+            nextAgeCheckMillis = now + config.ageCheckInterval().toMillis();
+        }
+        running = true;
+        var unused = (hasHistoryFiles ? historyRetention : legacyRetention)
+                .handle(check)
+                .whenComplete((continues, failure) -> {
+                    runContinues = failure == null && continues;
+                    onRunEnded(check, failure instanceof CompletionException ? failure.getCause() : failure);
+                    running = false;
+                    if (runContinues) {
+                        checkRequester.run();
+                    }
+                });
+    }
+
+    private void onRunEnded(RetentionCheck check, @Nullable Throwable failure) {
+        if (failure == null) {
+            runFailure = Optional.empty();
+            return;
+        }
+        nextAgeCheckMillis = check.expiryIsDue() ? 0 : nextAgeCheckMillis;
+        if (failure instanceof JobSteps.InterruptedJobException || failure instanceof StoreClosedException) {
+            log.debug("retention continues at the next check reason={}", failure.getMessage());
+        } else if (!runFailure.equals(Optional.of(failure.toString()))) {
+            runFailure = Optional.of(failure.toString());
+            log.error(
+                    "cannot move old messages out of the log, retrying. If no replica can read them, delete them with"
+                            + " 'argosy topic truncate'",
+                    failure);
         }
     }
 
@@ -370,13 +402,13 @@ public final class LogRetention {
                 : COPY_BUDGET_RATIO_MAX;
     }
 
-    /** Returns the index of the trim that shrinks the log to the given fraction of its maximum size, or 0 for none. */
-    private long indexToShrinkTo(double targetRatio, RaftStatus status, long logBytesMax) {
+    /** Returns the index of the trim that shrinks the storage to the given fraction of its limit, or 0 for none. */
+    private long indexToShrinkTo(double targetRatio, RaftStatus status, long usedBytes, long logBytesMax) {
         long segmentBytes = config.segmentBytes();
         if (status.logBytes() <= segmentBytes) {
             return 0; // The log has only one segment, which cannot be deleted.
         }
-        long excessBytes = Math.max(0, status.logBytes() - (long) (targetRatio * logBytesMax));
+        long excessBytes = Math.max(0, usedBytes - (long) (targetRatio * logBytesMax));
         long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
         // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
@@ -384,75 +416,16 @@ public final class LogRetention {
         return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
-    /** A trim by size: how far it may go, and the measurement and plan on which that is based. */
-    private record SizeTrim(long upToIndex, ReserveAllocation allocation, TrimPlan plan) {}
-
-    /**
-     * Plans a trim by size. It ends before the unread messages that may be neither deleted nor saved, and the topics of
-     * those messages start to reject sends.
-     */
-    private SizeTrim plan(long wantedIndex, RaftStatus status, double usedRatio, long logBytesMax) {
-        ReserveAllocation allocation = reserves.refresh();
-        TrimPlan plan = allocation.planTrim(Math.max(wantedIndex, queues.trimIndex()));
-        List<TopicBacklog> blockers = plan.topicsBlockingTrim();
-        long blockedIndex =
-                blockers.isEmpty() ? Long.MAX_VALUE : blockers.get(0).oldestUnreadLogIndex();
-        // After waiting for the backup, even a blocked trim can free enough space for all other topics.
-        long sufficientIndex = indexToShrinkTo(
-                config.hardTrimRatio() - LogSpaceGate.RESUME_SENDS_HYSTERESIS_RATIO, status, logBytesMax);
-        boolean staysFull = blockedIndex <= Math.max(sufficientIndex, queues.trimIndex());
-        gate.onTrimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, usedRatio);
-        return new SizeTrim(Math.min(wantedIndex, blockedIndex - 1), allocation, plan);
-    }
-
-    private void propose(
-            long nowMillis, long upToIndex, double usedRatio, BooleanSupplier planIsCurrent, PhaseTimer phases) {
-        proposing = true;
-        preTrimHook.beforeTrim(
-                lossFinder.findTrimLosses(upToIndex, nowMillis), this::isLogTooFullForDeadLettering, () -> {
-                    if (planIsCurrent.getAsBoolean()) {
-                        phases.endPhase("deadLetter");
-                        trim(nowMillis, upToIndex, usedRatio, phases);
-                    } else {
-                        proposing = false;
-                    }
-                });
-    }
-
-    /**
-     * Returns whether dead-lettering before a trim must stop. A flood can fill the log until sends are rejected while the
-     * trim is prepared, so dead letters may use half of the space above that size. The rest is for acknowledgements and
-     * the trim itself.
-     */
-    private boolean isLogTooFullForDeadLettering() {
-        return gate.logUsedRatio() >= (1 + config.rejectSendsAtUsedRatio()) / 2;
-    }
-
-    private void trim(long nowMillis, long upToIndex, double usedRatio, PhaseTimer phases) {
-        proposer.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
-            proposing = false;
-            if (outcome.isDone()) {
-                phases.endPhase("commit");
-                log.info(
-                        "trimmed the log upToIndex={} usedPercent={} {}",
-                        upToIndex,
-                        Math.round(100 * usedRatio),
-                        phases);
-            } else {
-                log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
-            }
-        });
-    }
-
-    // Retention by age.
-
-    /** Returns the last index up to which all entries are older than the longest topic retention; 0 if none. */
-    private long lastExpiredIndex(RaftStatus status, long nowMillis) {
-        Optional<RetentionRange> range = topics.retentionRangeAt(nowMillis);
+    /** Returns the last index up to which all entries are older than the longest retention or the age limit of the log. */
+    private long lastOldIndex(RaftStatus status, long nowMillis) {
+        Optional<RetentionRange> range = state.topics().retentionRangeAt(nowMillis);
         if (range.isEmpty() || queues.isExpirySuspended(nowMillis)) {
             return 0;
         }
-        long cutoffMillis = nowMillis - range.get().maxRetention().toMillis();
+        long ageMaxMillis =
+                state.features().isOn(Feature.HISTORY_FILES) ? HistoryPlanner.LOG_AGE_MAX.toMillis() : Long.MAX_VALUE;
+        long cutoffMillis =
+                nowMillis - Math.min(ageMaxMillis, range.get().maxRetention().toMillis());
         long low = Math.max(status.firstIndex(), queues.trimIndex() + 1);
         long high = status.appliedIndex() + 1;
         try {

@@ -13,13 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects sends for lack of space in the log. As the log fills, it rejects them in this order:
- *
- * <ol>
- *   <li>from the trim threshold, to a topic that keeps unread messages which block the trim;
- *   <li>from the hard threshold, while the trim is blocked and some topic has a reserve, to topics without a reserve;
- *   <li>from the reject threshold, to all topics.
- * </ol>
+ * Rejects the sends to all topics once the storage is nearly full. Below feature level 16, it also rejects those to a topic whose
+ * unread messages block the trim.
  *
  * <p>{@link LogRetention} updates the gate. The public methods and {@link #onLogMeasured} are callable from any thread.
  */
@@ -28,7 +23,10 @@ public final class LogSpaceGate implements WriteGate {
     private static final Logger log = LoggerFactory.getLogger(LogSpaceGate.class);
 
     /** To avoid flapping, sends resume only this far below the threshold, as a fraction of the log's capacity. */
-    static final double RESUME_SENDS_HYSTERESIS_RATIO = 0.02;
+    private static final double RESUME_SENDS_HYSTERESIS_RATIO = 0.02;
+
+    /** A cautious estimate of the bytes that jobs move in the time over which {@link SendThrottle} spreads the free space. */
+    private static final double BYTES_MOVED_PER_THROTTLE_PERIOD = 128 << 20;
 
     private final RaftNode raft;
     private final RetentionConfig config;
@@ -40,10 +38,10 @@ public final class LogSpaceGate implements WriteGate {
     private volatile Optional<String> logFullError = Optional.empty();
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
     private volatile Map<Integer, WriteBlockedTopic> topicsBlockingTrim = Map.of();
-    /** The error text for topics without a reserve; empty while they accept messages. */
-    private volatile Optional<String> errorForTopicsWithoutReserve = Optional.empty();
 
-    /** @param trimProblem tells why a trim cannot continue, if it has to copy a message that cannot be read */
+    private volatile long bytesToMove;
+
+    /** @param trimProblem tells why a trim cannot continue, for example at a message that cannot be read */
     LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
         this.trimProblem = trimProblem;
         this.raft = raft;
@@ -57,18 +55,7 @@ public final class LogSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
-        Map<Integer, WriteBlockedTopic> now = topicsBlockingTrim;
-        if (now.isEmpty()) {
-            return Optional.empty();
-        }
-        WriteBlockedTopic blocker = now.get(topic.topicId());
-        if (blocker != null) {
-            return Optional.of(blocker.reason());
-        }
-        return topic.reserveBytes() > 0
-                ? Optional.empty()
-                : errorForTopicsWithoutReserve.map(
-                        reason -> appendTrimProblem("topic " + topic.name() + " rejects new messages: " + reason));
+        return Optional.ofNullable(topicsBlockingTrim.get(topic.topicId())).map(WriteBlockedTopic::reason);
     }
 
     /** Adds why the log is not trimmed. Producers of all topics get this text, so it must not contain names. */
@@ -79,7 +66,7 @@ public final class LogSpaceGate implements WriteGate {
                     + " shows an operator which topic";
         }
         return trimProblem.get().isPresent()
-                ? reason + "; an unreadable log entry blocks the trim, and the leader's log has the details"
+                ? reason + "; old entries cannot be moved or copied, and the leader's log has the cause"
                 : reason;
     }
 
@@ -98,8 +85,23 @@ public final class LogSpaceGate implements WriteGate {
      * a trim that does is due only from the hard threshold.
      */
     OptionalLong freeBytesWhileTrimIsDue() {
-        double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.trimAtUsedRatio();
-        return logUsedRatio < threshold ? OptionalLong.empty() : OptionalLong.of(bytesUntilFull);
+        double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.throttleAtUsedRatio();
+        return logUsedRatio < threshold
+                ? OptionalLong.empty()
+                : OptionalLong.of((long) (bytesUntilFull / Math.max(1, bytesToMove / BYTES_MOVED_PER_THROTTLE_PERIOD)));
+    }
+
+    /** Records how much must be moved before a trim frees space. The free space has to last that long. */
+    void setBytesToMove(long bytes) {
+        bytesToMove = bytes;
+    }
+
+    /**
+     * Returns whether dead-lettering before a deletion must stop. A flood can fill the log until sends are rejected meanwhile, so
+     * dead letters may use half of the space above that size. The rest is for acknowledgements and the trim itself.
+     */
+    public boolean isTooFullForDeadLettering() {
+        return logUsedRatio >= (1 + config.rejectSendsAtUsedRatio()) / 2;
     }
 
     void setTrimWaitsForBackup(boolean waits) {
@@ -112,8 +114,9 @@ public final class LogSpaceGate implements WriteGate {
         bytesUntilFull = (long) (config.rejectSendsAtUsedRatio() * logBytesMax) - logBytes;
         logUsedRatio = share;
         if (logFullError.isEmpty() && share >= config.rejectSendsAtUsedRatio()) {
-            logFullError = Optional.of(config.capacity().describeLimit() + ". The log has " + logBytes + " bytes; at "
-                    + (long) (config.rejectSendsAtUsedRatio() * logBytesMax) + ", messages to all topics are rejected");
+            logFullError = Optional.of(config.capacity().describeLimit() + ". The log and the history files have "
+                    + logBytes + " bytes; at " + (long) (config.rejectSendsAtUsedRatio() * logBytesMax)
+                    + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
         } else if (logFullError.isPresent()
@@ -124,48 +127,17 @@ public final class LogSpaceGate implements WriteGate {
         }
     }
 
-    /** Records that no trim by size is due, so that no topic blocks one. */
-    void clearTrimBlockers() {
-        onTrimPlanned(List.of(), false, 0);
-    }
-
-    /**
-     * Records the topics that block the trim by size that is due.
-     *
-     * @param blocking the blockers of the {@link TrimPlan}
-     * @param reservesAtRisk whether some topic has a reserve, and the blocked trim cannot shrink the log to below the
-     *     hard threshold
-     * @param share the size of the log, as a fraction of its capacity
-     */
-    void onTrimPlanned(List<TopicBacklog> blocking, boolean reservesAtRisk, double share) {
-        Map<Integer, WriteBlockedTopic> before = topicsBlockingTrim;
+    /** Records the topics that block the trim by size, the one with the oldest unread message first. */
+    public void setTrimBlockers(List<TopicBacklog> blocking) {
         Map<Integer, WriteBlockedTopic> now = new LinkedHashMap<>();
-        blocking.forEach(backlog ->
-                now.put(backlog.topic().topicId(), new WriteBlockedTopic(backlog.topic(), backlog.slowestGroup(), 0)));
-        topicsBlockingTrim = now;
-        now.forEach((topicId, topic) -> {
-            if (!before.containsKey(topicId)) {
-                log.warn("{}", topic.reason());
+        for (TopicBacklog backlog : blocking) {
+            var blocked = new WriteBlockedTopic(
+                    backlog.topic(), backlog.slowestGroup(), 0, WriteBlockedTopic.Cause.BLOCKS_TRIM);
+            now.put(backlog.topic().topicId(), blocked);
+            if (!topicsBlockingTrim.containsKey(backlog.topic().topicId())) {
+                log.warn("{}", blocked.reason());
             }
-        });
-        before.forEach((topicId, topic) -> {
-            if (!now.containsKey(topicId)) {
-                log.info(
-                        "the topic no longer blocks the trim of the log topic={}",
-                        topic.topic().name());
-            }
-        });
-
-        double threshold =
-                config.hardTrimRatio() - (errorForTopicsWithoutReserve.isPresent() ? RESUME_SENDS_HYSTERESIS_RATIO : 0);
-        boolean closes = reservesAtRisk && !now.isEmpty() && share >= threshold;
-        if (closes && errorForTopicsWithoutReserve.isEmpty()) {
-            errorForTopicsWithoutReserve = Optional.of("the log has reached " + Math.round(100 * config.hardTrimRatio())
-                    + "% of its limit and cannot be trimmed, so only topics with a reserve accept messages");
-            log.error("messages to topics without a reserve are rejected, the log cannot be trimmed share={}", share);
-        } else if (!closes && errorForTopicsWithoutReserve.isPresent()) {
-            errorForTopicsWithoutReserve = Optional.empty();
-            log.info("messages to topics without a reserve are accepted again");
         }
+        topicsBlockingTrim = now;
     }
 }

@@ -29,24 +29,24 @@ public final class PendingMessageBudget {
     private static final int UNKNOWN_TOPIC = -1;
 
     private record SharesCacheKey(
-            ReservePool pool, long epochSecond, long quantizedMessageCount, long quantizedBytes) {}
+            StorageLimits limits, long epochSecond, long quantizedMessageCount, long quantizedBytes) {}
 
     private record Shares(SharesCacheKey cacheKey, SharedBudget messages, SharedBudget bytes) {}
 
     private final ReplicatedState state;
-    private final Supplier<ReservePool> pool;
+    private final Supplier<StorageLimits> limits;
     private final InstantSource clock;
     private final long messagesMax;
     private volatile @Nullable Shares shares;
 
-    /** @param pool returns the reserve pool, whose size follows the log's limit, without blocking */
-    public PendingMessageBudget(ReplicatedState state, Supplier<ReservePool> pool, InstantSource clock) {
-        this(state, pool, clock, MESSAGES_MAX);
+    /** @param limits returns the limits without blocking */
+    public PendingMessageBudget(ReplicatedState state, Supplier<StorageLimits> limits, InstantSource clock) {
+        this(state, limits, clock, MESSAGES_MAX);
     }
 
-    PendingMessageBudget(ReplicatedState state, Supplier<ReservePool> pool, InstantSource clock, long messagesMax) {
+    PendingMessageBudget(ReplicatedState state, Supplier<StorageLimits> limits, InstantSource clock, long messagesMax) {
         this.state = state;
-        this.pool = pool;
+        this.limits = limits;
         this.clock = clock;
         this.messagesMax = messagesMax;
     }
@@ -54,11 +54,11 @@ public final class PendingMessageBudget {
     /** Returns whether half of the budget is used. Until then, no topic can have filled its share. */
     public boolean isHalfUsed() {
         Totals all = state.pending().totals();
-        return all.messages() >= messagesMax / 2 || all.bytes() >= bytesMax(pool.get()) / 2;
+        return all.messages() >= messagesMax / 2 || all.bytes() >= bytesMax(limits.get()) / 2;
     }
 
-    private static long bytesMax(ReservePool now) {
-        return Math.min(BYTES_MAX, now.bytes() * ReservePool.LOG_TO_POOL_RATIO / 4);
+    private static long bytesMax(StorageLimits now) {
+        return Math.min(BYTES_MAX, now.limitBytes() / 4);
     }
 
     /** Returns the error text if the topic currently rejects delayed and half messages. */
@@ -66,7 +66,7 @@ public final class PendingMessageBudget {
         if (!isHalfUsed()) {
             return Optional.empty();
         }
-        ReservePool now = pool.get();
+        StorageLimits now = limits.get();
         long bytesMax = bytesMax(now);
         Totals all = state.pending().totals();
         if (!state.features().isOn(Feature.PENDING_BY_TOPIC)) {
@@ -109,7 +109,7 @@ public final class PendingMessageBudget {
                         : ". All topics share a quarter of the log's limit, up to " + ByteSizes.format(BYTES_MAX)));
     }
 
-    private SharedBudget divideBudgetAmongTopics(ReservePool now, long budget, ToLongFunction<Totals> amount) {
+    private SharedBudget divideBudgetAmongTopics(StorageLimits now, long budget, ToLongFunction<Totals> amount) {
         List<SharedBudget.Usage> uses = new ArrayList<>();
         state.pending()
                 .totalsByTopic()
@@ -123,7 +123,7 @@ public final class PendingMessageBudget {
     }
 
     /** A topic that no longer exists counts as a namespace of its own, under a name that no namespace can have. */
-    private SharedBudget.Usage usageOf(ReservePool now, int topicId, long amount) {
+    private SharedBudget.Usage usageOf(StorageLimits now, int topicId, long amount) {
         return new SharedBudget.Usage(
                 topicId,
                 state.topics()

@@ -3,7 +3,6 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.pending.PendingMessageReader;
 import java.time.InstantSource;
@@ -18,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies the messages that must survive a trim from the log into the state store: delayed and uncommitted transactional
- * messages ({@link PendingCopySource}), and the unread messages of protected topics ({@link UnreadCopySource}). It runs
+ * messages ({@link PendingCopySource}), and below feature level 21 also unread ones. It runs
  * on the leader, works in log order, and proposes one command at a time. It keeps no progress of its own, so the next
  * run, or the next leader, resumes from the replicated state.
  *
@@ -31,15 +30,13 @@ public final class PreTrimCopier {
     private static final Logger log = LoggerFactory.getLogger(PreTrimCopier.class);
 
     static final long BYTES_PER_COPY_STEP_MIN = 256 << 10;
-    static final long BYTES_PER_COPY_STEP_MAX = 8 << 20;
+    public static final long BYTES_PER_COPY_STEP_MAX = 8 << 20;
 
     private final CommandProposer proposer;
     private final ReplicatedState state;
-    private final MessageLog messageLog;
     private final CopySource pendingMessageSource;
     private final Executor workers;
     private final MonotonicScheduler timers;
-    private final InstantSource clock;
 
     private volatile Optional<String> problem = Optional.empty();
 
@@ -51,18 +48,15 @@ public final class PreTrimCopier {
     public PreTrimCopier(
             CommandProposer proposer,
             ReplicatedState state,
-            MessageLog messageLog,
             PendingMessageReader pendingReader,
             Executor workers,
             MonotonicScheduler timers,
             InstantSource clock) {
         this.proposer = proposer;
         this.state = state;
-        this.messageLog = messageLog;
         this.pendingMessageSource = new PendingCopySource(state.pending(), pendingReader, clock);
         this.workers = workers;
         this.timers = timers;
-        this.clock = clock;
     }
 
     /** Returns why the last run could not read a message that it had to copy. Callable from any thread. */
@@ -71,22 +65,21 @@ public final class PreTrimCopier {
     }
 
     /** Returns the threads that may read the state store and the log. */
-    Executor workers() {
+    public Executor workers() {
         return workers;
     }
 
     /**
      * Copies the messages that must survive a trim up to the given index. May block on disk I/O.
      *
-     * @param toSave the topics whose unread messages must survive. Queues that have saved messages always do
+     * @param others the sources besides that of the pending messages
      * @param bytesMax the number of log bytes after which copying stops; at least one message or batch is copied
      * @param onDone called once, on a thread that may read the state store, with the index up to which the log can now be
      *     trimmed; this is {@code upToIndex} unless copying stopped early
      */
-    void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer onDone) {
-        CopySource unread = new UnreadCopySource(state, messageLog, toSave, upToIndex, clock);
+    public void copy(long upToIndex, List<CopySource> others, long bytesMax, LongConsumer onDone) {
         long trimIndex = state.queues().trimIndex();
-        List<SourceProgress> sources = Stream.of(pendingMessageSource, unread)
+        List<SourceProgress> sources = Stream.concat(Stream.of(pendingMessageSource), others.stream())
                 .map(source -> new SourceProgress(source, trimIndex))
                 .toList();
         new CopyRun(sources, upToIndex, bytesMax, onDone).copyNext();

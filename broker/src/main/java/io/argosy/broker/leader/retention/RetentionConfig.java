@@ -41,4 +41,9 @@ public record RetentionConfig(
     public static RetentionConfig of(LogCapacity capacity, long segmentBytes) {
         return new RetentionConfig(capacity, segmentBytes, TRIM_RATIO, 0.85, 0.90, Duration.ofMinutes(10));
     }
+
+    /** Returns the usage from which producers are slowed down. Deleted data can keep the storage above the trim threshold. */
+    double throttleAtUsedRatio() {
+        return (trimAtUsedRatio + hardTrimRatio) / 2;
+    }
 }

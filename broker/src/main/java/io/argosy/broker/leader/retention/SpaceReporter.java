@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.state.saved.SavedMessageTable;
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicSpace;
@@ -16,48 +16,44 @@ import java.util.Optional;
  * Any thread may call it. It may block on the disk.
  */
 public record SpaceReporter(
-        RaftNode raft,
-        RetentionConfig config,
-        TopicBacklogs backlogs,
-        ReserveAllocator reserves,
-        SavedMessageTable savedMessageTable) {
+        RaftNode raft, RetentionConfig config, TopicBacklogs backlogs, SpaceMonitor monitor, ReplicatedState state) {
 
     /** Reports the current figures, unless measuring is slow; see {@link TopicBacklogs#recentBacklogs}. */
     public Report recentReport() {
-        return new Report(this, reserves.recentAllocation());
+        return new Report(this, monitor.recentPolicy());
     }
 
     /** Reports the figures that the leader measured a few seconds ago, which is cheaper than {@link #recentReport}. */
     public Report cachedReport() {
-        ReserveAllocation latest = reserves.latestAllocation();
-        return latest.hasPool() ? new Report(this, latest) : recentReport();
+        return monitor.latestPolicy().map(latest -> new Report(this, latest)).orElseGet(this::recentReport);
     }
 
     /** The figures of one measurement. */
     public static final class Report {
 
         private final SpaceReporter source;
-        private final ReserveAllocation allocation;
+        private final SpacePolicy policy;
         private final Map<Integer, TopicBacklog> backlogsByTopicId = new HashMap<>();
 
-        private Report(SpaceReporter source, ReserveAllocation allocation) {
+        private Report(SpaceReporter source, SpacePolicy policy) {
             this.source = source;
-            this.allocation = allocation;
-            allocation
-                    .backlogs()
+            this.policy = policy;
+            policy.backlogs()
                     .forEach(backlog -> backlogsByTopicId.put(backlog.topic().topicId(), backlog));
         }
 
         public LogSpace logSpace() {
             RaftStatus status = source.raft.status();
-            long limitBytes = source.config.capacity().logBytesMax(status.logBytes(), status.spareSegmentBytes());
+            long historyBytes = source.state.localHistory().sizeBytes();
+            long limitBytes =
+                    source.config.capacity().logBytesMax(status.logBytes() + historyBytes, status.spareSegmentBytes());
             return LogSpace.newBuilder()
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
-                    .setFreeBytes(Math.max(0, limitBytes - status.logBytes()))
+                    .setFreeBytes(Math.max(0, limitBytes - status.logBytes() - historyBytes))
                     .setTrimBytes((long) (source.config.trimAtUsedRatio() * limitBytes))
-                    .setPoolBytes(allocation.poolBytes())
-                    .setPoolUsedBytes(allocation.usedBytes())
+                    .setPoolBytes(source.monitor.hasSizes() ? policy.limits().poolBytes() : 0)
+                    .setPoolUsedBytes(policy.usedPoolBytes())
                     .build();
         }
 
@@ -73,7 +69,7 @@ public record SpaceReporter(
          * measured now, and its protection is left unset.
          */
         public Optional<TopicSpace> topicSpace(TopicView topic) {
-            if (!allocation.hasPool()) {
+            if (!source.monitor.hasSizes()) {
                 return Optional.empty();
             }
             TopicBacklog measured = backlogsByTopicId.get(topic.topicId());
@@ -82,10 +78,14 @@ public record SpaceReporter(
                     .setStoredBytes(backlog.storedBytes())
                     .setUnreadBytes(backlog.unreadBytes())
                     .setLowerBound(backlog.sizesAreLowerBounds())
-                    .setSavedBytes(source.savedMessageTable.bytesOf(topic.topicId()));
+                    .setSavedBytes(source.state.savedMessages().bytesOf(topic.topicId())
+                            + source.state
+                                    .queues()
+                                    .historyUsage()
+                                    .of(topic.topicId())
+                                    .retainedBytes());
             if (measured != null) {
-                space.setShareBytes(allocation.poolShareBytes(topic.topicId()))
-                        .setIsProtected(allocation.isBacklogProtectedFromTrim(topic.topicId()));
+                space.setShareBytes(policy.shareBytes(measured)).setIsProtected(policy.isBacklogProtected(measured));
             }
             return Optional.of(space.build());
         }

@@ -1,43 +1,39 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.topic.TopicView;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * A topic whose unread messages nearly fill its share of the reserve pool, or exceed it, at a time when that matters.
- * Operators are warned about such topics before messages are deleted or sends are rejected.
+ * A topic that nearly fills the space it may take, or exceeds it. Operators are warned about such topics before messages are
+ * deleted or sends are rejected.
  *
- * @param poolShareBytes the unread bytes up to which the topic is protected
- * @param isBacklogProtectedFromTrim whether the unread messages still fit the share
- * @param largestBacklog the topic that takes the most space in the log, which may be the same topic
+ * @param shareBytes the size at which the consequence begins
+ * @param isBacklogProtected whether the unread messages still fit
+ * @param largestBacklog the topic that takes the most space, which may be the same topic
  */
 public record TopicAtRisk(
         TopicBacklog backlog,
-        long poolShareBytes,
-        boolean isBacklogProtectedFromTrim,
+        long shareBytes,
+        boolean isBacklogProtected,
         Consequence consequence,
         TopicBacklog largestBacklog) {
 
-    /** A topic is at risk once its unread messages take this fraction of its share. */
-    private static final double POOL_SHARE_WARN_RATIO = 0.8;
+    /** A topic is at risk once it takes this fraction of its share. */
+    private static final double SHARE_WARN_RATIO = 0.8;
 
-    /**
-     * Shares matter only when the log is trimmed by size, so warnings begin when it is this full. The value is below
-     * the size that a trim leaves, so that a warning does not end with each trim.
-     */
+    /** Below feature level 21, shares matter only when the log is trimmed by size, so warnings begin when it is this full. */
     private static final double LOG_WARN_RATIO = 0.5;
 
-    /** The effect of unread messages that exceed the topic's share. */
+    /** The effect of messages that exceed the topic's share. */
     public enum Consequence {
-        /** The next trims by size delete unread messages. */
+        /** Unread messages are deleted before their retention period ends. */
         DELETES_UNREAD,
-        /** The topic rejects sends at once. */
+        /** The topic rejects sends. */
         REJECTS_SENDS,
-        /** Unread messages block the next trim by size. The topic, and later all topics, reject sends. */
-        BLOCKS_TRIM
+        /** Read messages are deleted before their retention period ends. */
+        SHORTENS_RETENTION
     }
 
     public TopicView topic() {
@@ -45,41 +41,46 @@ public record TopicAtRisk(
     }
 
     /**
-     * Returns the topics that are at risk, the smallest backlog first, because a quiet topic's loss is the least
-     * expected.
+     * Returns the topics that are at risk, the smallest backlog first, because a quiet topic's loss is the least expected.
      *
-     * @param logUsed the size of the log, as a fraction of its limit
+     * @param usedRatio the size of the storage, as a fraction of its limit
      */
-    public static List<TopicAtRisk> find(ReserveAllocation allocation, double logUsed) {
-        List<TopicBacklog> backlogs = allocation.backlogs();
-        Optional<TopicBacklog> largest = backlogs.stream().max(Comparator.comparingLong(TopicAtRisk::logBytes));
-        if (!allocation.hasPool() || largest.isEmpty()) {
-            return List.of();
-        }
-        List<TopicAtRisk> found = new ArrayList<>();
-        for (TopicBacklog backlog : backlogs) {
-            TopicView topic = backlog.topic();
-            long shareBytes = allocation.poolShareBytes(topic.topicId());
-            boolean isProtected = allocation.isBacklogProtectedFromTrim(topic.topicId());
-            boolean nearlyFull = !isProtected || backlog.unreadBytes() >= POOL_SHARE_WARN_RATIO * shareBytes;
-            boolean matters = topic.rejectsWhenFull() || logUsed >= LOG_WARN_RATIO;
-            if (!topic.isDeleted() && backlog.hasUnread() && nearlyFull && matters) {
-                found.add(new TopicAtRisk(
-                        backlog, shareBytes, isProtected, consequence(allocation, topic), largest.get()));
-            }
-        }
-        found.sort(Comparator.comparingLong(risk -> risk.backlog.unreadBytes()));
-        return found;
+    public static List<TopicAtRisk> find(SpacePolicy policy, double usedRatio) {
+        List<TopicBacklog> backlogs = policy.backlogs();
+        Optional<TopicBacklog> largest = backlogs.stream().max(Comparator.comparingLong(TopicBacklog::storedBytes));
+        return backlogs.stream()
+                .filter(backlog -> !backlog.topic().isDeleted())
+                .flatMap(backlog -> of(policy, backlog, usedRatio, largest.orElseThrow()).stream())
+                .sorted(Comparator.comparing((TopicAtRisk risk) -> risk.consequence == Consequence.SHORTENS_RETENTION)
+                        .thenComparingLong(risk -> risk.backlog.unreadBytes()))
+                .toList();
     }
 
-    private static long logBytes(TopicBacklog backlog) {
-        return backlog.storedBytes() - (backlog.unreadBytes() - backlog.unreadLogBytes());
+    private static Optional<TopicAtRisk> of(
+            SpacePolicy policy, TopicBacklog backlog, double usedRatio, TopicBacklog largest) {
+        boolean isProtected = policy.isBacklogProtected(backlog);
+        boolean hasHistoryFiles = policy.limits().hasHistoryFiles();
+        long shareBytes = policy.shareBytes(backlog);
+        Optional<SendLimits.Limit> limit = policy.sendLimitOf(backlog);
+        if (limit.filter(found -> nearlyFills(found.usedBytes(), shareBytes)).isPresent()) {
+            return Optional.of(new TopicAtRisk(backlog, shareBytes, isProtected, Consequence.REJECTS_SENDS, largest));
+        }
+        if (limit.isEmpty()
+                && backlog.hasUnread()
+                && (!isProtected || nearlyFills(backlog.unreadBytes(), shareBytes))
+                && (hasHistoryFiles || usedRatio >= LOG_WARN_RATIO)) {
+            return Optional.of(new TopicAtRisk(backlog, shareBytes, isProtected, Consequence.DELETES_UNREAD, largest));
+        }
+        long retainableBytes = policy.retainableBytes(backlog);
+        return hasHistoryFiles
+                        && !backlog.topic().retainsForever()
+                        && nearlyFills(backlog.retainedBytes(), retainableBytes)
+                ? Optional.of(
+                        new TopicAtRisk(backlog, retainableBytes, isProtected, Consequence.SHORTENS_RETENTION, largest))
+                : Optional.empty();
     }
 
-    private static Consequence consequence(ReserveAllocation allocation, TopicView topic) {
-        if (topic.rejectsWhenFull() && allocation.isBacklogProtectedFromTrim(topic.topicId())) {
-            return Consequence.REJECTS_SENDS;
-        }
-        return allocation.blocksTrim(topic.topicId()) ? Consequence.BLOCKS_TRIM : Consequence.DELETES_UNREAD;
+    private static boolean nearlyFills(long bytes, long shareBytes) {
+        return bytes > 0 && bytes >= SHARE_WARN_RATIO * shareBytes;
     }
 }

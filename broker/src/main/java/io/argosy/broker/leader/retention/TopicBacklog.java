@@ -1,33 +1,38 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * The space that a topic takes in one broker group, and the position of its unread messages. {@link TopicBacklogs}
- * defines "unread". All sizes are bytes of log, so they include framing and count compressed messages as stored.
+ * The space that a topic takes in one broker group, and the position of its unread messages. {@link TopicBacklogs} defines
+ * "unread". Sizes include framing, and count compressed messages as stored.
  *
- * @param storedBytes the topic's part of the log, plus its saved messages. The log also holds the topic's delayed
- *     messages, and its expired messages until a trim reaches them
- * @param unreadBytes the size of the unread messages, whether they are in the log or saved
- * @param unreadLogBytes the part of {@code unreadBytes} that is still in the log
- * @param sizesAreLowerBounds whether the topic has messages from before feature level 16, which the sizes leave out
- * @param firstUnreadOffsets by queue ID, the offset of the first unread message that is not deleted; only queues that
- *     have such a message are present
- * @param slowestGroup the consumer group that has not read the oldest unread message; empty if nothing is unread, or if
- *     the topic has no consumer group
+ * @param storedBytes the topic's part of the log and of the history files, plus its saved messages. It includes delayed messages,
+ *     and deleted messages whose space is not reclaimed yet
+ * @param retainedBytes the size of the messages at or above the start offsets
+ * @param retainedLogBytes the part of {@code retainedBytes} that is not in history files
+ * @param unreadBytes the size of the unread messages
+ * @param sizesAreLowerBounds whether the topic has messages from before feature level 16, whose size in the log is unknown
+ * @param firstUnreadOffsets by queue ID, the offset of the first unread message that is not deleted; only queues that have such a
+ *     message are present
+ * @param slowestGroup the consumer group that has not read the oldest unread message; empty if nothing is unread, or if the topic
+ *     has no consumer group
  * @param oldestUnreadLogIndex the log index of the oldest unread message; {@link #NOTHING_UNREAD} if there is none
+ * @param oldestMessage the oldest retained message
  */
 public record TopicBacklog(
         TopicView topic,
         long storedBytes,
+        long retainedBytes,
+        long retainedLogBytes,
         long unreadBytes,
-        long unreadLogBytes,
         boolean sizesAreLowerBounds,
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
-        long oldestUnreadLogIndex) {
+        long oldestUnreadLogIndex,
+        Optional<MessagePosition> oldestMessage) {
 
     /** The {@link #oldestUnreadLogIndex} of a topic without unread messages. It is above every log index. */
     public static final long NOTHING_UNREAD = Long.MAX_VALUE;
@@ -36,17 +41,29 @@ public record TopicBacklog(
         firstUnreadOffsets = Map.copyOf(firstUnreadOffsets);
     }
 
+    /** Returns whether the topic's settings keep a lack of space from deleting some of its messages. */
+    public static boolean hasUndeletableMessages(TopicView topic) {
+        return !topic.isDeleted() && (topic.retainsForever() || topic.rejectsWhenFull());
+    }
+
+    /** Returns the size of the messages that a lack of space never deletes. */
+    public long undeletableBytes() {
+        return !hasUndeletableMessages(topic) ? 0 : topic.retainsForever() ? retainedBytes : unreadBytes;
+    }
+
     /** Returns the same measurements for a topic whose settings have changed. */
     public TopicBacklog withTopic(TopicView changed) {
         return new TopicBacklog(
                 changed,
                 storedBytes,
+                retainedBytes,
+                retainedLogBytes,
                 unreadBytes,
-                unreadLogBytes,
                 sizesAreLowerBounds,
                 firstUnreadOffsets,
                 slowestGroup,
-                oldestUnreadLogIndex);
+                oldestUnreadLogIndex,
+                oldestMessage);
     }
 
     /** Returns whether the topic has unread messages, including those that the sizes leave out. */

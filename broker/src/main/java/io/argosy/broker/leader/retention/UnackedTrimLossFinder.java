@@ -3,37 +3,32 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.history.DeleteBefore;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
  * Finds the queues in which a trim would delete messages that were delivered to a consumer group but not acknowledged.
  */
-record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
+public record UnackedTrimLossFinder(ConsumerGroupViews groups) {
 
     private record Queue(int topicId, int queueId) {}
 
-    /**
-     * Finds the queues in which trimming the log up to the index may delete delivered but unacknowledged messages. May
-     * block on the state store.
-     *
-     * @param timeMillis the time of the trim, which also deletes messages that are past their topic's retention by then
-     * @return for each affected consumer group and queue, the first offset that survives the trim
-     */
-    Map<GroupQueueKey, Long> findTrimLosses(long upToIndex, long timeMillis) {
-        return findLossesBelow(
-                (topicId, queueId) -> queues.minOffsetAfterTrim(topicId, queueId, upToIndex, timeMillis));
+    Map<GroupQueueKey, Long> findLossesBelow(List<DeleteBefore.StartOffset> offsets) {
+        Map<Queue, Long> starts = new HashMap<>();
+        offsets.forEach(start -> starts.put(new Queue(start.topicId(), start.queueId()), start.offset()));
+        return findLossesBelow((topicId, queueId) -> starts.getOrDefault(new Queue(topicId, queueId), 0L));
     }
 
     /** Gives the first offset of a queue that survives a deletion. */
     @FunctionalInterface
-    interface FirstRetainedOffset {
+    public interface FirstRetainedOffset {
         long offsetOf(int topicId, int queueId);
     }
 
-    /** Finds the queues as {@link #findTrimLosses} does, for any deletion of the oldest messages. */
-    Map<GroupQueueKey, Long> findLossesBelow(FirstRetainedOffset survivor) {
+    /** Returns the first offset that survives, for each affected consumer group and queue. May block on the state store. */
+    public Map<GroupQueueKey, Long> findLossesBelow(FirstRetainedOffset survivor) {
         Map<Queue, Long> staying = new HashMap<>();
         Map<GroupQueueKey, Long> found = new HashMap<>();
         for (String group : groups.groups()) {

@@ -6,16 +6,36 @@ import io.argosy.wire.name.ShellQuoting;
 import java.util.Optional;
 
 /**
- * A topic that currently rejects new messages, because it is configured to keep its unread messages.
+ * A topic that currently rejects new messages, because it is configured to keep the ones it has.
  *
  * @param group the slowest consumer group; empty if the topic has none
  * @param limitBytes the reserve or share that the unread messages fill; 0 if instead they block a trim of the log
  */
-public record WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes) {
+public record WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes, Cause cause) {
+
+    /** The limit that the topic has reached. */
+    public enum Cause {
+        RESERVE,
+        /** The share of a {@code refuse} topic. */
+        SHARE,
+        /** The share of a topic that keeps its messages forever. */
+        FOREVER,
+        /** The storage limit of the topic's namespace. */
+        NAMESPACE,
+        /** Below feature level 16, the log cannot be trimmed past the topic's unread messages. */
+        BLOCKS_TRIM
+    }
 
     /** Returns the error text for producers and the broker log. It names nothing of another namespace. */
     String reason() {
         String rejects = "topic " + topic.name() + " rejects new messages: ";
+        String quoted = ShellQuoting.quoteLastArgument(topic.name());
+        String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
+        if (topic.retainsForever() && cause != Cause.RESERVE) {
+            return rejects + "it keeps its messages forever, and they fill its share of " + ByteSizes.format(limitBytes)
+                    + "; delete old ones with " + ShellQuoting.inSentence("argosy topic truncate " + quoted)
+                    + ", give the topic a --retention or --retention-bytes, or ask an operator to raise " + more;
+        }
         Optional<String> shown =
                 group.filter(name -> Namespaces.prefixOf(name).equals(Namespaces.prefixOf(topic.name())));
         String unread = shown.map(name -> "group " + name + " has not read")
@@ -27,13 +47,14 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
                         + ShellQuoting.inSentence("argosy group describe " + ShellQuoting.quoteLastArgument(name))
                         + " to see its lag")
                 .orElse(group.isPresent() ? "ask an operator to run 'argosy cluster status'" : "start a consumer");
-        boolean reserved = topic.reserveBytes() > 0;
+        boolean reserved = cause == Cause.RESERVE;
         return limitBytes > 0
                 ? rejects + "messages that " + unread + " fill its " + (reserved ? "reserve" : "share") + " of "
                         + ByteSizes.format(limitBytes)
-                        + "; " + consumers + ", or " + (reserved ? "raise the" : "set a")
-                        + " reserve with 'argosy topic alter --reserve SIZE "
-                        + ShellQuoting.quoteLastArgument(topic.name()) + "'"
+                        + "; " + consumers + ", or "
+                        + (reserved
+                                ? "raise the reserve with 'argosy topic alter --reserve SIZE " + quoted + "'"
+                                : "ask an operator to raise " + more)
                 : rejects + "the log needs free space, but the topic retains old messages that " + unread + "; "
                         + consumers;
     }

@@ -1,16 +1,11 @@
 /**
- * Deletes messages that have expired or no longer fit on the disk. In {@link LogRetention}, the leader proposes a trim
- * index. Each replica then deletes the segments below both the committed trim index and its own flushed state.
+ * Deletes the messages that have expired or no longer fit on the disk, and frees their space (docs/adr/0086). {@link
+ * io.argosy.broker.leader.retention.LogRetention} checks the storage, and {@code HistoryRetention} acts on each check.
  *
- * <p>Before a trim, {@link SavedMessageReleaser} deletes the saved messages that are no longer needed, and
- * {@link PreTrimCopier} copies delayed and half messages, and the unread messages of protected topics, into the state
- * store. {@link PreTrimHook} then dead-letters the messages that consumers failed to process and that the trim would
- * delete. Unread messages of other topics are deleted, and {@link UnreadDeletionMonitor} reports these losses.
- *
- * <p>{@link ReserveAllocation} decides which topics are protected. A {@code refuse} topic rejects sends once its unread
- * messages fill its reserve or share ({@link ReserveGate}), and {@link PendingMessageBudget} limits delayed and half
- * messages. Only if the disk has no room to save the unread messages of a {@code refuse} topic does a trim by size stop at
- * them. {@link LogSpaceGate} then rejects sends to more and more topics until the slow consumer group catches up.
+ * <p>Three pure functions make the decisions: {@link io.argosy.broker.leader.retention.SpacePolicy} how much each topic keeps, {@link
+ * io.argosy.broker.leader.retention.SendLimits} which topics may send, and {@code HistoryPlanner} which messages are moved to history
+ * files. {@link io.argosy.broker.leader.retention.PreTrimHook} dead-letters unacknowledged messages before a deletion, and {@link
+ * io.argosy.broker.leader.retention.PreTrimCopier} copies delayed and half messages into the state store before a trim.
  */
 @NullMarked
 package io.argosy.broker.leader.retention;

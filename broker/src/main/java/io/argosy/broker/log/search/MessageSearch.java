@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -86,7 +87,7 @@ public final class MessageSearch {
         this.messageExtractor = new EntryMessageExtractor(sources.topics);
         this.topicPages = new TopicMessagePager(sources.queues, sources.reader);
         this.trimmedMessageSearch = new TrimmedMessageSearch(
-                new TrimmedPendingSearch(sources.pendingTable), new SavedMessageSearch(sources.queues, topicPages));
+                new TrimmedPendingSearch(sources.pendingTable), new CopiedMessageSearch(sources.queues, topicPages));
     }
 
     /**
@@ -105,7 +106,15 @@ public final class MessageSearch {
         // The continuation token may point beyond this replica's applied log, because the replica may have just
         // restarted.
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
-        Page page = find(query, isAhead ? Optional.of(end) : next, end);
+        Page page;
+        try {
+            page = find(query, isAhead ? Optional.of(end) : next, end);
+        } catch (RaftNode.CorruptEntryException e) {
+            throw new RaftNode.NotCommittedException(
+                    String.valueOf(e.getMessage())); // The caller tries another replica.
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RaftNode.NotCommittedException unreadable ? unreadable : e;
+        }
         SearchPosition after = isAhead && !query.newestFirst() ? next.get() : end;
         return new Page(page.messages(), page.nextPageToken(), page.readBytes(), page.diskBytes(), after.toString());
     }

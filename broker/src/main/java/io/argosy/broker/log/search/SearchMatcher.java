@@ -3,6 +3,7 @@ package io.argosy.broker.log.search;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.broker.state.queue.MessageHashes;
 import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
@@ -36,7 +37,7 @@ interface SearchMatcher {
     /** Returns a matcher for a message ID. It matches at most one message per log entry. */
     static SearchMatcher forMessageId(String id) {
         byte[] text = id.getBytes(StandardCharsets.UTF_8);
-        Set<Long> marks = SearchIndexHashes.ofId(id);
+        Set<Long> marks = MessageHashes.ofId(id);
         return new SearchMatcher() {
             @Override
             public boolean mightMatch(SearchIndexFiles.BloomFilterData part) {
@@ -80,10 +81,9 @@ interface SearchMatcher {
 
     static SearchMatcher forKey(Set<Integer> topicIds, String key) {
         byte[] text = key.getBytes(StandardCharsets.UTF_8);
-        List<Long> mark = List.of(SearchIndexHashes.ofKey(key));
-        List<Long> olderMarks = topicIds.stream()
-                .map(id -> SearchIndexHashes.ofKeyInTopic(id, key))
-                .toList();
+        List<Long> mark = List.of(MessageHashes.ofKey(key));
+        List<Long> olderMarks =
+                topicIds.stream().map(id -> MessageHashes.ofKeyInTopic(id, key)).toList();
         return new SearchMatcher() {
             @Override
             public boolean mightMatch(SearchIndexFiles.BloomFilterData part) {

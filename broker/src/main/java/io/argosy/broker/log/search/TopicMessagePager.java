@@ -5,6 +5,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -110,11 +111,11 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 : range.subRange(range.baseOffset(), range.baseOffset() + most);
     }
 
-    /** Omits messages that were just deleted or are corrupt on this replica. */
+    /** Omits messages that were just deleted or are corrupt in the log. An unreadable history file fails the read. */
     List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange range, boolean newestFirst) {
         List<StoredMessage> messages =
                 new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
-                        .exceptionally(TopicMessagePager::emptyIfMissing)
+                        .exceptionally(failure -> emptyIfMissing(failure, range))
                         .join());
         messages.removeIf(StoredMessage::isLost);
         if (!newestFirst || messages.isEmpty()) {
@@ -130,8 +131,11 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return messages;
     }
 
-    private static List<StoredMessage> emptyIfMissing(Throwable failure) {
+    private List<StoredMessage> emptyIfMissing(Throwable failure, ConsecutiveMessageRange range) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof CorruptEntryException corrupt && range.logIndex() <= queues.movedIndex()) {
+            throw new NotCommittedException(String.valueOf(corrupt.getMessage()));
+        }
         if (cause instanceof CorruptEntryException || cause instanceof TrimmedException) {
             return List.of();
         }

@@ -4,8 +4,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Searches the messages that survived the trim of their log entries: pending and saved ones, merged in log order. */
-record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, SavedMessageSearch savedMessageSearch) {
+/** Searches the messages that survived the trim of their log entries: pending and copied ones, merged in log order. */
+record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, CopiedMessageSearch copiedMessageSearch) {
 
     /**
      * Visits the matching messages between two log positions, in either direction.
@@ -36,14 +36,14 @@ record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, SavedMess
                 return !stopped;
             }
         };
-        Optional<SearchPosition> savedRest = savedMessageSearch.visitMessages(
+        Optional<SearchPosition> copiedRest = copiedMessageSearch.visitMessages(
                 matcher,
                 from,
                 to,
                 over,
                 occurrence -> merge.visitPendingBefore(occurrence.position()) && merge.visit(occurrence));
         boolean continues =
-                !merge.stopped && merge.resumePosition.isEmpty() && merge.visitPendingBefore(savedRest.orElse(to));
-        return continues ? savedRest : merge.resumePosition;
+                !merge.stopped && merge.resumePosition.isEmpty() && merge.visitPendingBefore(copiedRest.orElse(to));
+        return continues ? copiedRest : merge.resumePosition;
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.retention.ByteSizes;
+import io.argosy.broker.leader.retention.SendLimits;
 import io.argosy.broker.leader.retention.TopicBacklog;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.feature.Feature;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Checks the admin requests that raise a {@code refuse} topic's unread bytes beyond its reserve. A backlog that cannot be
@@ -65,10 +67,14 @@ record RefuseBacklogAdmission(
         if (after.unreadBytes() == 0) {
             return Optional.empty();
         }
-        long limitBytes = dependencies
-                .leader()
-                .reserves()
-                .backlogBytesSavableFromTrim(after.topic(), reserveBytes, backlogs.get());
+        TopicView changed =
+                after.topic().withStorageSettings(after.topic().queueCount(), FullLogPolicy.REFUSE, reserveBytes);
+        List<TopicBacklog> others = backlogs.get().stream()
+                .filter(other -> other.topic().topicId() != changed.topicId())
+                .toList();
+        List<TopicView> topics = Stream.concat(others.stream().map(TopicBacklog::topic), Stream.of(changed))
+                .toList();
+        long limitBytes = new SendLimits(dependencies.leader().reserves().limits(), topics, others).shareBytes(changed);
         return after.unreadBytes() <= limitBytes
                 ? Optional.empty()
                 : Optional.of("topic " + after.topic().name() + " would have " + ByteSizes.format(after.unreadBytes())

@@ -85,7 +85,7 @@ record TopicReserveAdmission(
     private TopicReserve reserveWithLimits(String topic, long bytes) {
         return new TopicReserve(
                 bytes,
-                dependencies.leader().reserves().poolBytes() + reservedBytesAboveNamespaceLimits(),
+                dependencies.leader().reserves().limits().poolBytes() + reservedBytesAboveNamespaceLimits(),
                 namespaceReserves.get().limitBytes(topic));
     }
 

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.retention.TopicAtRisk;
+import io.argosy.broker.leader.retention.WriteBlockedTopic;
 import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FullTopic;
@@ -31,9 +32,10 @@ final class UnreadMessageReport {
                 .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
                         .setTopic(full.topic().name())
                         .setGroup(full.group().orElse(""))
-                        .setIsShare(full.topic().reserveBytes() == 0)
+                        .setIsShare(full.cause() != WriteBlockedTopic.Cause.RESERVE)
                         .setReserveBytes(full.limitBytes())));
         leader.topicsAtRisk().stream()
+                .filter(risk -> risk.consequence() != TopicAtRisk.Consequence.SHORTENS_RETENTION)
                 .limit(ITEMS_PER_LIST_MAX)
                 .forEach(risk -> response.addTopicsAtRisk(toProto(risk)));
     }
@@ -43,13 +45,13 @@ final class UnreadMessageReport {
                 .setTopic(risk.topic().name())
                 .setGroup(risk.backlog().slowestGroup().orElse(""))
                 .setUnreadBytes(risk.backlog().unreadBytes())
-                .setShareBytes(risk.poolShareBytes())
-                .setIsProtected(risk.isBacklogProtectedFromTrim())
+                .setShareBytes(risk.shareBytes())
+                .setIsProtected(risk.isBacklogProtected())
                 .setConsequence(
                         switch (risk.consequence()) {
                             case DELETES_UNREAD -> TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD;
                             case REJECTS_SENDS -> TopicRisk.Consequence.CONSEQUENCE_REJECTS_SENDS;
-                            case BLOCKS_TRIM -> TopicRisk.Consequence.CONSEQUENCE_BLOCKS_TRIM;
+                            case SHORTENS_RETENTION -> TopicRisk.Consequence.CONSEQUENCE_UNSPECIFIED;
                         })
                 .setLargestTopic(risk.largestBacklog().topic().name())
                 .setLargestStoredBytes(risk.largestBacklog().storedBytes())

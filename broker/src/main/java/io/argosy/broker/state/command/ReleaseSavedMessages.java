@@ -1,11 +1,15 @@
 package io.argosy.broker.state.command;
 
+import io.argosy.broker.state.command.Command.Kind;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The command that deletes saved messages from the state store, because they were read, expired or lost protection. */
 public record ReleaseSavedMessages(long timestampMillis, List<Release> releases) implements Command {
+
+    /** Bounds the time that applying a command takes. */
+    public static final int RELEASES_MAX = 1024;
 
     private static final int ENCODED_RELEASE_BYTES = 32;
 

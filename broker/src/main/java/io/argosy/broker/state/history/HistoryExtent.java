@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  * @param highestRecordMillis the highest record time of the queue up to the last message
  * @param queueBytesBefore the size in the log of all earlier messages of the queue
  * @param logBytes the size that the messages had in the log
- * @param dataBytes the size of the messages in the file
+ * @param fileBytes their share of the size of the file
  */
 public record HistoryExtent(
         int topicId,
@@ -23,7 +23,7 @@ public record HistoryExtent(
         long highestRecordMillis,
         long queueBytesBefore,
         long logBytes,
-        int dataBytes,
+        int fileBytes,
         int pagePosition,
         int pageBytes,
         int pageChecksum) {
@@ -47,7 +47,7 @@ public record HistoryExtent(
                 .putLong(highestRecordMillis)
                 .putLong(queueBytesBefore)
                 .putLong(logBytes)
-                .putInt(dataBytes)
+                .putInt(fileBytes)
                 .putInt(pagePosition)
                 .putInt(pageBytes)
                 .putInt(pageChecksum);

@@ -45,7 +45,7 @@ public record HistoryFile(
         for (HistoryExtent extent : extents) {
             parts.merge(
                     extent.topicId(),
-                    new TopicPart(extent.topicId(), extent.dataBytes() + extent.pageBytes(), extent.logBytes()),
+                    new TopicPart(extent.topicId(), extent.fileBytes(), extent.logBytes()),
                     (a, b) -> new TopicPart(a.topicId, a.fileBytes + b.fileBytes, a.logBytes + b.logBytes));
         }
         return new HistoryFile(

@@ -127,6 +127,10 @@ public final class HistoryFileWriter {
     /** Writes the index and the filter, and returns the command that stages the file. */
     public AddHistoryFile finish(long timestampMillis) throws IOException {
         endExtent();
+        ByteBuffer filter = searchHashCount < SEARCH_HASHES_MAX
+                ? BloomFilter.of(searchHashes, searchHashCount)
+                : BloomFilter.matchAll();
+        double withFilter = 1 + (double) filter.remaining() / (draft.sizeBytes() + pagesBytes);
         List<HistoryExtent> extents = new ArrayList<>();
         for (Page page : pages) {
             IndexRange first = page.run.ranges.get(0);
@@ -143,16 +147,13 @@ public final class HistoryFileWriter {
                     last.highestRecordTimeSoFarMillis(),
                     first.cumulativeBytesAtStart(),
                     last.cumulativeBytesAtStart() + last.sizeBytes() - first.cumulativeBytesAtStart(),
-                    page.dataBytes,
+                    (int) ((page.dataBytes + page.bytes.remaining()) * withFilter),
                     draft.sizeBytes(),
                     page.bytes.remaining(),
                     LogEntry.crcOf(page.bytes)));
             draft.append(page.bytes);
         }
         int filterPosition = draft.sizeBytes();
-        ByteBuffer filter = searchHashCount < SEARCH_HASHES_MAX
-                ? BloomFilter.of(searchHashes, searchHashCount)
-                : BloomFilter.matchAll();
         draft.append(filter);
         draft.append(ByteBuffer.allocate(Integer.BYTES).putInt(0, LogEntry.crcOf(filter)));
         return new AddHistoryFile(timestampMillis, draft.sizeBytes(), draft.checksum(), filterPosition, extents);

@@ -116,7 +116,7 @@ public final class HistoryUsage {
                             located.file().id(),
                             (id, part) -> new TopicPart(
                                     topicId,
-                                    part.fileBytes() - (long) (deleted * (extent.dataBytes() + extent.pageBytes())),
+                                    part.fileBytes() - (long) (deleted * extent.fileBytes()),
                                     part.logBytes() - (long) (deleted * extent.logBytes())));
                     return extent.endOffset() < start;
                 });

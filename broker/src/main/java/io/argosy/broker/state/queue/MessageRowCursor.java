@@ -32,8 +32,7 @@ public final class MessageRowCursor {
 
     /** Returns whether the range is read from a copy instead of the log. Does not block. */
     public boolean isCopied(ConsecutiveMessageRange range) {
-        return range.logIndex() <= queues.movedIndex()
-                || queues.savedMessages().contains(topicId, queueId, range.baseOffset());
+        return queues.isCopied(topicId, queueId, range);
     }
 
     /** Returns whether the range's row is read already, or would keep all reads together within the size of one. */

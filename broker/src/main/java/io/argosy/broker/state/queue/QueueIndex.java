@@ -40,6 +40,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -228,6 +229,39 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return startOffsets.get(topicId, queueId);
     }
 
+    /** Returns whether a range is read from a history file or from the saved messages instead of the log. Does not block. */
+    public boolean isCopied(int topicId, int queueId, ConsecutiveMessageRange range) {
+        return range.logIndex() <= movedIndex() || savedMessages.contains(topicId, queueId, range.baseOffset());
+    }
+
+    /**
+     * Visits the whole ranges that overlap [fromOffset, toOffset) in order, until the visitor returns false. It passes over only
+     * ranges that are deleted, and fails as {@link #locate} does.
+     */
+    public void visitRanges(
+            int topicId, int queueId, long fromOffset, long toOffset, Predicate<ConsecutiveMessageRange> visitor) {
+        visitRemainingRanges(topicId, queueId, new ContiguousRanges(fromOffset, toOffset, visitor));
+    }
+
+    void visitRemainingRanges(int topicId, int queueId, ContiguousRanges ranges) {
+        while (!ranges.isDone()) {
+            reader.visitRows(topicId, queueId, ranges);
+            if (!ranges.isDone()) {
+                ranges.skipTo(offsetAfterMissingRow(topicId, queueId, ranges.nextOffset()));
+            }
+        }
+    }
+
+    /** Returns the first offset of the retained range that holds a position within {@link #cumulativeQueueBytes}. */
+    public long offsetAtBytes(int topicId, int queueId, long bytes) {
+        return reader.binarySearchOffset(
+                topicId,
+                queueId,
+                minOffset(topicId, queueId),
+                maxOffset(topicId, queueId),
+                range -> range.cumulativeBytesAtEnd() > bytes);
+    }
+
     public TopicIndexScanner scanner(int topicId) {
         return new TopicIndexScanner(this, reader, topicId);
     }
@@ -391,7 +425,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      *
      * @throws CorruptEntryException if the message is not deleted, so that the reader must not skip it
      */
-    long offsetAfterMissingRow(int topicId, int queueId, long offset) {
+    private long offsetAfterMissingRow(int topicId, int queueId, long offset) {
         long min = minOffset(topicId, queueId);
         if (min > offset || topics.topicIncludingDeleted(topicId).isEmpty()) {
             return min > offset ? min : Long.MAX_VALUE;

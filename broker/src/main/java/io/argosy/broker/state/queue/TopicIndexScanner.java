@@ -64,12 +64,7 @@ public final class TopicIndexScanner {
                 break;
             }
         }
-        while (!ranges.isDone()) {
-            reader.visitRows(topicId, queueId, ranges);
-            if (!ranges.isDone()) {
-                ranges.skipTo(index.offsetAfterMissingRow(topicId, queueId, ranges.nextOffset()));
-            }
-        }
+        index.visitRemainingRanges(topicId, queueId, ranges);
     }
 
     /** Returns some of the queue's first rows that are not moved, in order. They may have gaps. */

@@ -149,6 +149,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return Optional.ofNullable(topicOrNull(topicId));
     }
 
+    /** Returns all topics by ID. Unlike two separate lists, it cannot miss one that is being deleted or restored. */
+    public List<TopicView> allIncludingDeleted() {
+        return Arrays.stream(byId).flatMap(Stream::ofNullable).toList();
+    }
+
     /** Returns the soft-deleted topics, earliest restore deadline first. */
     public Stream<TopicView> softDeletedTopics() {
         return softDeletedTopics.stream();

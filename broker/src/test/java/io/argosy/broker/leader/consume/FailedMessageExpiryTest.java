@@ -6,12 +6,14 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.argosy.broker.CallingThread;
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.legacy.SavingRetention;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
@@ -35,16 +37,18 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     private LogRetention retention = retention();
 
     private LogRetention retention() {
-        return new LogRetention(
+        var dependencies = new LogRetention.Dependencies(
                 leader.raft,
                 leader.messageLog,
                 leader.state,
                 leader.proposer,
-                leader.reserveAllocator(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
+                leader.spaceMonitor(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
                 consumeService::deadLetterExpiringMessages,
                 leader.preTrimCopier(),
+                new CallingThread(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
+        return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }
 
     /** Until the log is to be trimmed. */

@@ -26,17 +26,6 @@ class LogCapacityTest {
     }
 
     @Test
-    void overflowSpaceIsHalfOfTheSpareDiskCappedAtTheLogSizeLimit() {
-        LogCapacity disk = (logBytes, spareBytes) -> 1000;
-
-        assertThat(new LogSizeLimit(0, disk).spareBytesBeyondReserves(0, 0)).isEqualTo(500);
-        assertThat(new LogSizeLimit(100, disk).spareBytesBeyondReserves(0, 0)).isEqualTo(100);
-        assertThat(new LogSizeLimit(400, disk).spareBytesBeyondReserves(0, 0)).isEqualTo(200);
-        assertThat(new LogSizeLimit(Long.MAX_VALUE, disk).spareBytesBeyondReserves(0, 0))
-                .isZero();
-    }
-
-    @Test
     void adviceMentionsTheSizeSettingOnlyIfItLimitsCapacity() {
         LogCapacity disk = (logBytes, spareBytes) -> 1000;
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.CallingThread;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.leader.retention.legacy.SavingRetention;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
@@ -63,16 +65,18 @@ class LogRetentionTest {
     }
 
     private LogRetention retention(LogCapacity capacity) {
-        return new LogRetention(
+        var dependencies = new LogRetention.Dependencies(
                 leader.raft,
                 leader.messageLog,
                 leader.state,
                 leader.proposer,
-                leader.reserveAllocator(capacity, expiredGroups::contains),
+                leader.spaceMonitor(capacity, expiredGroups::contains),
                 (deleted, full, then) -> then.run(),
                 leader.preTrimCopier(),
+                new CallingThread(),
                 RetentionConfig.of(capacity, 10 * MESSAGE_BYTES),
                 leader.clock);
+        return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }
 
     private void publish(int messages) {

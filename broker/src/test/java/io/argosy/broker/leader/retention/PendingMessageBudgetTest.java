@@ -34,7 +34,7 @@ final class PendingMessageBudgetTest {
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final LeaderFixture leader = new LeaderFixture(store);
     private final long now = leader.clock.millis();
-    private ReservePool pool = new ReservePool(ReservePool.poolBytesFor(LOG_BYTES), NamespaceReserves.NONE);
+    private StorageLimits pool = new StorageLimits(LOG_BYTES, 0, NamespaceReserves.NONE, true);
     private PendingMessageBudget budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock);
     private PendingReleaseCondition condition = new PendingReleaseCondition.Time(now + 60_000);
 
@@ -101,7 +101,8 @@ final class PendingMessageBudgetTest {
     @Test
     void oneNamespaceCannotExhaustTheBudgetWithManyTopics() {
         raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
-        pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
+        pool = new StorageLimits(
+                pool.limitBytes(), 0, new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()), true);
         int sent = 0;
         for (int i = 0; i < 20; i++) {
             sent += sendUntilRejected("shop%t" + i);
@@ -118,7 +119,7 @@ final class PendingMessageBudgetTest {
         raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         assertThat(sendUntilRejected("reminders")).isEqualTo(48);
 
-        pool = new ReservePool(pool.bytes() / 2, NamespaceReserves.NONE);
+        pool = new StorageLimits(pool.limitBytes() / 2, 0, NamespaceReserves.NONE, true);
 
         assertThat(sendUntilRejected("reminders")).isZero();
         assertThat(sendUntilRejected("payments")).isEqualTo(6);
@@ -135,7 +136,8 @@ final class PendingMessageBudgetTest {
                 .isZero();
         assertThat(sendUntilRejected("payments")).isEqualTo(3);
 
-        pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
+        pool = new StorageLimits(
+                pool.limitBytes(), 0, new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()), true);
         assertThat(sendUntilRejected("shop%reminders") + sendUntilRejected("bank%reminders"))
                 .isZero();
         assertThat(sendUntilRejected("invoices")).isEqualTo(2);

@@ -382,7 +382,7 @@ class SavedMessagesTest {
         leader.preTrimCopier()
                 .copy(
                         index,
-                        quiet,
+                        TrimFixture.unread(leader, quiet, index),
                         Long.MAX_VALUE,
                         clearUpTo -> assertThat(clearUpTo).isEqualTo(index));
         // The new leader's own trim would end before the message, so the saved copy looks unnecessary to it.
@@ -438,13 +438,7 @@ class SavedMessagesTest {
                 .contains("unreadable log entry")
                 .doesNotContain("quiet");
         PreTrimCopier copier = leader.preTrimCopier();
-        copier.copy(
-                index,
-                leader.reserveAllocator(LogCapacity.fixed(1 << 20), group -> false)
-                        .refresh()
-                        .backlogs(),
-                1 << 20,
-                upToIndex -> {});
+        copier.copy(index, TrimFixture.unread(leader, TrimFixture.backlogs(leader), index), 1 << 20, upToIndex -> {});
         assertThat(copier.problem().orElseThrow())
                 .contains("entry " + index, "topic quiet (queue 0, offsets below 1)", "argosy group seek");
 

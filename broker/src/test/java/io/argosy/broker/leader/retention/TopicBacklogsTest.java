@@ -146,7 +146,7 @@ class TopicBacklogsTest {
 
         TopicBacklog orders = backlog(ORDERS_TOPIC_ID);
 
-        assertThat(List.of(orders.storedBytes(), orders.unreadBytes(), orders.unreadLogBytes()))
+        assertThat(List.of(orders.storedBytes(), orders.unreadBytes(), orders.retainedLogBytes()))
                 .containsOnly(bytes);
         assertThat(state.queues().appendedBytes(ORDERS_TOPIC_ID)).isEqualTo(bytes);
         assertThat(orders.sizesAreLowerBounds()).isFalse();
@@ -337,11 +337,11 @@ class TopicBacklogsTest {
         TrimFixture.saveMessagesAndTrimWholeLog(leader);
 
         assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(bytes);
-        assertThat(measured.measureAll().get(0).unreadLogBytes()).isZero();
+        assertThat(measured.measureAll().get(0).retainedLogBytes()).isZero();
         assertThat(measured.measureAll().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
         leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
         assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(2 * bytes);
-        assertThat(measured.measureAll().get(0).unreadLogBytes()).isEqualTo(bytes);
+        assertThat(measured.measureAll().get(0).retainedLogBytes()).isEqualTo(bytes);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.leader.retention.legacy.UnreadCopySource;
 import io.argosy.broker.state.command.TrimLog;
 import java.util.List;
 
@@ -17,8 +18,13 @@ public final class TrimFixture {
     /** Saves the unread messages of all topics, and returns the index up to which the log can be trimmed. */
     static long saveUnreadMessages(LeaderFixture leader, long upToIndex, long bytesMax) {
         long[] clearUpTo = {-1};
-        leader.preTrimCopier().copy(upToIndex, backlogs(leader), bytesMax, index -> clearUpTo[0] = index);
+        leader.preTrimCopier()
+                .copy(upToIndex, unread(leader, backlogs(leader), upToIndex), bytesMax, index -> clearUpTo[0] = index);
         return clearUpTo[0];
+    }
+
+    static List<CopySource> unread(LeaderFixture leader, List<TopicBacklog> backlogs, long upToIndex) {
+        return List.of(new UnreadCopySource(leader.state, leader.messageLog, backlogs, upToIndex, leader.clock));
     }
 
     static void trim(LeaderFixture leader, long upToIndex) {

@@ -38,6 +38,7 @@ import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.queue.MessageHashes;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.records.RecordBatch;
@@ -460,7 +461,7 @@ class MessageSearchTest {
         send("orders", 1, "order-1");
         send("bills", 2, "order-1");
         // It has one of the two, so that the answer tells whether it was asked, and how.
-        ByteBuffer filter = BloomFilter.of(new long[] {SearchIndexHashes.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
+        ByteBuffer filter = BloomFilter.of(new long[] {MessageHashes.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
         ByteBuffer file = ByteBuffer.allocate(60 + filter.remaining())
                 .putInt(0x41525131)
                 .putLong(1)

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The order in which sends are rejected for lack of space. */
-class ReserveGateTest {
+class TopicSpaceGateTest {
 
     private static final int MESSAGE_BYTES = 10_000;
     /** A reserve that the tenth message fills, as each also takes a few bytes of framing. */
@@ -38,9 +38,10 @@ class ReserveGateTest {
     private final LogSpaceGate logSpace =
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
     private boolean isLeader = true;
-    private ReservePool pool = new ReservePool(64L * MESSAGE_BYTES, NamespaceReserves.NONE);
-    private final ReserveGate gate =
-            new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> isLeader);
+    private StorageLimits pool =
+            new StorageLimits(640L * MESSAGE_BYTES, 64L * MESSAGE_BYTES, NamespaceReserves.NONE, false);
+    private final TopicSpaceGate gate =
+            new TopicSpaceGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> isLeader);
 
     @BeforeEach
     void start() {
@@ -119,8 +120,8 @@ class ReserveGateTest {
     @Test
     void restartedReplicaDetectsFullReservedSpaceAtItsFirstAppliedEntry() {
         send("ledger", 100);
-        ReserveGate restarted =
-                new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> true);
+        TopicSpaceGate restarted =
+                new TopicSpaceGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> true);
 
         restarted.onApplied(leader.raft.entries().subList(0, 1));
 
@@ -132,7 +133,7 @@ class ReserveGateTest {
         send("ledger", 9);
         setReserve("ledger", RESERVE_BYTES / 2);
 
-        for (int i = 0; i < ReserveGate.CHECKS_BETWEEN_FULL_TOPIC_SCANS; i++) {
+        for (int i = 0; i < TopicSpaceGate.CHECKS_BETWEEN_FULL_TOPIC_SCANS; i++) {
             gate.recheckBlockedTopics();
         }
 
@@ -143,7 +144,8 @@ class ReserveGateTest {
     void onlyTheLeaderReportsFullTopicsAndOnlyWhileTheyExist() {
         send("ledger", 100);
         assertThat(gate.fullTopics())
-                .containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), RESERVE_BYTES));
+                .containsExactly(new WriteBlockedTopic(
+                        topic("ledger"), Optional.empty(), RESERVE_BYTES, WriteBlockedTopic.Cause.RESERVE));
 
         isLeader = false;
         assertThat(gate.fullTopics()).isEmpty();
@@ -156,7 +158,7 @@ class ReserveGateTest {
     /** Lets the topic {@code blocker} block the trim of a log of the given size, and returns the rejecting topics. */
     private List<String> rejectingTopicsAtLogUsage(int percent, boolean anyReserve) {
         logSpace.onLogMeasured(percent, 100);
-        logSpace.onTrimPlanned(List.of(backlogs.backlogOf(topic("blocker"))), anyReserve, percent / 100.0);
+        logSpace.setTrimBlockers(List.of(backlogs.backlogOf(topic("blocker"))));
         return leader.topics.all().stream()
                 .map(TopicView::name)
                 .filter(name -> sendRejectionReason(name).isPresent())
@@ -180,7 +182,7 @@ class ReserveGateTest {
         assertThat(rejectingTopicsAtLogUsage(84, true)).containsExactly("blocker", "clicks");
         assertThat(rejectingTopicsAtLogUsage(82, true)).containsExactly("blocker");
 
-        logSpace.onTrimPlanned(List.of(), true, 0.87);
+        logSpace.setTrimBlockers(List.of());
         assertThat(sendRejectionReason("blocker").or(() -> sendRejectionReason("clicks")))
                 .isEmpty();
     }
@@ -210,7 +212,11 @@ class ReserveGateTest {
 
     @Test
     void growingTopicsOfOneNamespaceCannotStarveAnotherNamespace() {
-        pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
+        pool = new StorageLimits(
+                pool.limitBytes(),
+                pool.poolBytes(),
+                new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()),
+                false);
         List.of("shop%0", "shop%1", "shop%2", "shop%3", "bank%events")
                 .forEach(name -> ReservedTopics.create(leader, name, REFUSE, 0));
         int sent = 0;
@@ -229,7 +235,7 @@ class ReserveGateTest {
     @Test
     void reservedSpaceOfATopicIsCappedAtThePoolSize() {
         assertThat(send("ledger", 1)).isOne();
-        pool = new ReservePool(RESERVE_BYTES / 2, NamespaceReserves.NONE);
+        pool = new StorageLimits(5L * RESERVE_BYTES, RESERVE_BYTES / 2, NamespaceReserves.NONE, false);
         gate.recheckBlockedTopics();
 
         assertThat(send("ledger", 100)).isEqualTo(4);

@@ -1,6 +1,9 @@
-package io.argosy.broker.leader.retention;
+package io.argosy.broker.leader.retention.legacy;
 
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.retention.PreTrimHook;
+import io.argosy.broker.leader.retention.TopicBacklog;
+import io.argosy.broker.leader.retention.UnackedTrimLossFinder;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.ReleaseSavedMessages.Release;
@@ -26,9 +29,6 @@ final class SavedMessageReleaser {
 
     private static final Logger log = LoggerFactory.getLogger(SavedMessageReleaser.class);
 
-    /** The number of queues in one command, which bounds the time that applying it takes. */
-    private static final int QUEUES_PER_COMMAND = 1024;
-
     private record Queue(int topicId, int queueId) {}
 
     private final CommandProposer proposer;
@@ -51,7 +51,7 @@ final class SavedMessageReleaser {
         this.proposer = proposer;
         this.queues = state.queues();
         this.savedMessageTable = state.savedMessages();
-        this.unackedLossFinder = new UnackedTrimLossFinder(state.consumerGroups(), queues);
+        this.unackedLossFinder = new UnackedTrimLossFinder(state.consumerGroups());
         this.preTrimHook = preTrimHook;
         this.logIsFull = logIsFull;
         this.workers = workers;
@@ -116,7 +116,7 @@ final class SavedMessageReleaser {
             workers.execute(() -> then.accept(false));
             return;
         }
-        int count = Math.min(QUEUES_PER_COMMAND, releases.size());
+        int count = Math.min(ReleaseSavedMessages.RELEASES_MAX, releases.size());
         proposer.propose(
                 new ReleaseSavedMessages(clock.millis(), releases.subList(0, count)),
                 outcome -> workers.execute(() -> {

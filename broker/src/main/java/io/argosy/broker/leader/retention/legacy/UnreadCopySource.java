@@ -1,11 +1,15 @@
-package io.argosy.broker.leader.retention;
+package io.argosy.broker.leader.retention.legacy;
 
+import io.argosy.broker.leader.retention.CopySource;
+import io.argosy.broker.leader.retention.PreTrimCopier;
+import io.argosy.broker.leader.retention.TopicBacklog;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.store.StoreClosedException;
@@ -28,7 +32,7 @@ import java.util.PriorityQueue;
  * Builds the SAVE commands for one trim. It merges the indexes of the queues to save in log order, so that it reads
  * only their entries, and so that a trim can follow every command. Not thread-safe.
  */
-final class UnreadCopySource implements CopySource {
+public final class UnreadCopySource implements CopySource {
 
     private static final int READ_BUFFER_BYTES = 1 << 20;
 
@@ -73,7 +77,7 @@ final class UnreadCopySource implements CopySource {
      *
      * @param toSave the topics whose unread messages must survive. Queues that have saved messages always do
      */
-    UnreadCopySource(
+    public UnreadCopySource(
             ReplicatedState state, MessageLog log, List<TopicBacklog> toSave, long upToIndex, InstantSource clock) {
         this.queues = state.queues();
         this.log = log;
@@ -226,8 +230,10 @@ final class UnreadCopySource implements CopySource {
                     if (entry == null) {
                         return;
                     }
-                    MessagePayload payload =
-                            MessageRangeExtractor.extract(entry.payload(), item.range.get(), item.queue.topic.name());
+                    MessagePayload payload = MessageEntry.of(
+                                    entry, item.range.get().firstOrdinal())
+                            .slice(item.range.get(), item.queue.topic.name())
+                            .copy();
                     if (bytes > 0 && bytes + payload.sizeBytes() > PreTrimCopier.BYTES_PER_COPY_STEP_MAX) {
                         readBytes = Long.MAX_VALUE; // Ends the command, which could outgrow a log entry.
                         return;

@@ -10,7 +10,6 @@ import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,17 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects sends to a {@code refuse} topic whose unread messages fill its limit, which is its reserve or else its share.
- * It leaves all other decisions to the {@link LogSpaceGate}. A send only looks up the topic's last measurement, so any
+ * Rejects sends to a topic whose undeletable messages fill its {@linkplain SendLimits limit}. It leaves all other decisions to the {@link LogSpaceGate}. A send only looks up the topic's last measurement, so any
  * thread may ask.
  *
  * <p>The applier thread measures a topic again as soon as the bytes appended since the last measurement could have filled
  * the limit. A topic therefore exceeds its limit only by the sends in flight, and a topic whose consumers keep up is
  * never rejected on the basis of an estimate. Every replica does this, and measures all such topics in each new term.
  */
-public final class ReserveGate implements WriteGate {
+public final class TopicSpaceGate implements WriteGate {
 
-    private static final Logger log = LoggerFactory.getLogger(ReserveGate.class);
+    private static final Logger log = LoggerFactory.getLogger(TopicSpaceGate.class);
 
     /**
      * Every so many calls, {@link #recheckBlockedTopics} measures the topics that accept messages too. An offset reset or a new consumer
@@ -50,7 +48,7 @@ public final class ReserveGate implements WriteGate {
     private record Measurement(TopicBacklog backlog, long appendedBytes) {}
 
     private final FeatureLevel features;
-    private final Supplier<ReservePool> pool;
+    private final Supplier<StorageLimits> limits;
     private final TopicTable topics;
     private final QueueIndex queues;
     private final TopicBacklogs backlogs;
@@ -61,11 +59,7 @@ public final class ReserveGate implements WriteGate {
     /** By topic ID. If two threads measure at once, either result is a valid basis for the next estimate. */
     private final Map<Integer, Measurement> measurements = new ConcurrentHashMap<>();
 
-    /** By topic ID, the shares of the topics without a reserve. */
-    private volatile Map<Integer, Long> poolShareBytesByTopic = Map.of();
-
-    /** By topic ID, the reserves that are reduced because they no longer fit the pool or their namespace's limit. */
-    private volatile Map<Integer, Long> reducedReserveBytesByTopic = Map.of();
+    private volatile SendLimits sendLimits;
 
     // Used only on the applier thread.
     private final Set<TopicView> topicsWithNewMessages = new HashSet<>();
@@ -78,23 +72,25 @@ public final class ReserveGate implements WriteGate {
     private long checkCount;
 
     /** Creates the gate. Call it before the first entry is applied, and pass all applied entries to {@link #onApplied}. */
-    public ReserveGate(
+    public TopicSpaceGate(
             ReplicatedState state,
             TopicBacklogs backlogs,
-            Supplier<ReservePool> pool,
+            Supplier<StorageLimits> limits,
             LogSpaceGate logSpace,
             MonotonicScheduler timers,
             BooleanSupplier leading) {
         this.features = state.features();
-        this.pool = pool;
+        this.limits = limits;
+        this.sendLimits = new SendLimits(limits.get(), List.of(), List.of());
         this.topics = state.topics();
         this.queues = state.queues();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
         this.throttle = new SendThrottle(logSpace::freeBytesWhileTrimIsDue, timers);
         this.leading = leading;
-        queues.addAppendListener((topicId, queueId, maxOffset) ->
-                topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(topicsWithNewMessages::add));
+        queues.addAppendListener((topicId, queueId, maxOffset) -> topics.topic(topicId)
+                .filter(TopicBacklog::hasUndeletableMessages)
+                .ifPresent(topicsWithNewMessages::add));
     }
 
     @Override
@@ -118,29 +114,12 @@ public final class ReserveGate implements WriteGate {
     }
 
     private Optional<WriteBlockedTopic> writeBlockOf(TopicView topic) {
-        Measurement last = topic.rejectsWhenFull() ? measurements.get(topic.topicId()) : null;
-        if (last == null) {
-            return Optional.empty();
-        }
-        long limitBytes = limitBytes(topic);
-        return last.backlog.unreadBytes() >= limitBytes
-                ? Optional.of(new WriteBlockedTopic(topic, last.backlog.slowestGroup(), limitBytes))
-                : Optional.empty();
-    }
-
-    /** The limit is at least one byte, so that a topic without unread messages always accepts a send. */
-    private long limitBytes(TopicView topic) {
-        return Math.max(
-                1,
-                topic.reserveBytes() > 0
-                        ? Math.min(
-                                topic.reserveBytes(),
-                                reducedReserveBytesByTopic.getOrDefault(topic.topicId(), Long.MAX_VALUE))
-                        : poolShareBytesByTopic.getOrDefault(topic.topicId(), Long.MAX_VALUE));
+        Measurement last = TopicBacklog.hasUndeletableMessages(topic) ? measurements.get(topic.topicId()) : null;
+        return last == null ? Optional.empty() : sendLimits.blockOf(last.backlog.withTopic(topic));
     }
 
     /**
-     * Returns the topics that reject new messages because of their own unread messages, first those that block the trim
+     * Returns the topics that reject new messages because of their own messages, first those that block the trim
      * of the log. Only the leader knows them.
      */
     public List<WriteBlockedTopic> fullTopics() {
@@ -173,7 +152,7 @@ public final class ReserveGate implements WriteGate {
             appliedTerm = term;
             measureAllBacklogs();
         } else if (!topicsWithNewMessages.isEmpty() && features.isOn(Feature.RESERVES)) {
-            updatePoolSharesIfNeeded(entries);
+            updateLimitsIfNeeded(entries);
             for (TopicView topic : topicsWithNewMessages) {
                 if (writeBlockOf(topic).isEmpty() && mayBeFull(topic)) {
                     measureBacklog(topic);
@@ -183,43 +162,37 @@ public final class ReserveGate implements WriteGate {
         topicsWithNewMessages.clear();
     }
 
-    private void updatePoolSharesIfNeeded(List<LogEntry> entries) {
-        boolean lacksShare = false;
+    private void updateLimitsIfNeeded(List<LogEntry> entries) {
+        boolean isNew = false;
         for (TopicView topic : topicsWithNewMessages) {
-            if (topic.reserveBytes() == 0) {
-                topicsGrownSinceShareUpdate.add(topic.topicId());
-                lacksShare |= !poolShareBytesByTopic.containsKey(topic.topicId());
-            }
+            topicsGrownSinceShareUpdate.add(topic.topicId());
+            isNew |= !measurements.containsKey(topic.topicId());
         }
         bytesSinceShareUpdate +=
                 entries.stream().mapToLong(LogEntry::frameBytes).sum();
-        if (lacksShare || bytesSinceShareUpdate >= pool.get().bytes() / SHARE_UPDATES_PER_POOL) {
+        if (isNew || bytesSinceShareUpdate >= limits.get().poolBytes() / SHARE_UPDATES_PER_POOL) {
             topicsGrownSinceShareUpdate.forEach(topicId -> topics.topic(topicId).ifPresent(this::measureBacklog));
             topicsGrownSinceShareUpdate.clear();
             bytesSinceShareUpdate = 0;
-            updatePoolShares();
+            updateLimits();
         }
     }
 
-    private void updatePoolShares() {
-        poolShareBytesByTopic = pool.get()
-                .sendRejectionThresholdsByTopic(
-                        measurements.values().stream().map(Measurement::backlog).toList());
-    }
-
     private void updateLimits() {
-        updatePoolShares();
-        List<TopicView> reserved = measurements.isEmpty() ? List.of() : topics.topicsWithReserve();
-        Map<Integer, Long> fitted = new HashMap<>(pool.get().effectiveReserves(reserved));
-        reserved.forEach(topic -> fitted.remove(topic.topicId(), topic.reserveBytes()));
-        reducedReserveBytesByTopic = fitted;
+        sendLimits = new SendLimits(
+                limits.get(),
+                measurements.isEmpty() ? List.of() : topics.topicsWithReserve(),
+                measurements.values().stream().map(Measurement::backlog).toList());
     }
 
     private boolean mayBeFull(TopicView topic) {
         Measurement last = measurements.get(topic.topicId());
         return last == null
-                || last.backlog.unreadBytes() + queues.appendedBytes(topic.topicId()) - last.appendedBytes
-                        >= limitBytes(topic);
+                || sendLimits
+                        .limitOf(last.backlog.withTopic(topic))
+                        .filter(limit ->
+                                queues.appendedBytes(topic.topicId()) - last.appendedBytes >= limit.freeBytes())
+                        .isPresent();
     }
 
     /**
@@ -239,10 +212,11 @@ public final class ReserveGate implements WriteGate {
     private void measureAllBacklogs() {
         measurements
                 .keySet()
-                .removeIf(topicId ->
-                        topics.topic(topicId).filter(TopicView::rejectsWhenFull).isEmpty());
+                .removeIf(topicId -> topics.topic(topicId)
+                        .filter(TopicBacklog::hasUndeletableMessages)
+                        .isEmpty());
         if (features.isOn(Feature.RESERVES)) {
-            topics.topicsMatching(TopicView::rejectsWhenFull).forEach(this::measureBacklog);
+            topics.topicsMatching(TopicBacklog::hasUndeletableMessages).forEach(this::measureBacklog);
         }
         updateLimits();
     }

@@ -1,0 +1,135 @@
+package io.argosy.broker.leader.history;
+
+import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.queue.MessagePosition;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.TopicIndexScanner;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Lists the input of a job by topic, queue and offset. It omits only messages below an applied start offset, so a setting that
+ * changes meanwhile cannot make a job lose messages. Not thread-safe; it blocks on the disk.
+ */
+public final class RangeSelector {
+
+    /** Bounds a job's memory to about 40 MiB. */
+    private static final int RANGES_MAX = 1 << 18;
+
+    /**
+     * @param upToIndex the log index up to which the retained messages are moved once these are
+     * @param omitsMessages whether a part of the input files is not selected
+     */
+    public record Selection(List<SelectedRange> ranges, long upToIndex, boolean omitsMessages) {}
+
+    private final QueueIndex queues;
+
+    /** The number of log entries that the next job tries. It follows the previous job, so that few ranges are listed in vain. */
+    private long entriesPerJob = Integer.MAX_VALUE;
+
+    public RangeSelector(QueueIndex queues) {
+        this.queues = queues;
+    }
+
+    /**
+     * Selects the retained messages of the oldest entries that are not moved yet.
+     *
+     * @param topics all topics, listed after the entry at the index was applied
+     */
+    public Selection fromLog(List<TopicView> topics, long wantedIndex, long bytesMax) {
+        long movedIndex = queues.movedIndex();
+        var prefix = new LogPrefix(Math.min(wantedIndex, movedIndex + entriesPerJob), bytesMax);
+        for (TopicView topic : topics) {
+            int topicId = topic.topicId();
+            TopicIndexScanner scanner = queues.scanner(topicId);
+            for (int id = 0; id < topic.queueCount(); id++) {
+                int queueId = id;
+                MessagePosition first =
+                        queues.firstMessageAtOrAfter(topicId, queueId, 0).orElse(null);
+                if (first == null || first.logIndex() <= prefix.upToIndex) {
+                    long movedEnd = first != null && first.logIndex() <= movedIndex
+                            ? queues.history().endOffset(topicId, queueId)
+                            : 0;
+                    scanner.visitRanges(
+                            queueId,
+                            Math.max(movedEnd, queues.minOffset(topicId, queueId)),
+                            range -> prefix.add(new SelectedRange(topic, queueId, range)));
+                }
+            }
+        }
+        long fitting = (long) ((prefix.upToIndex - movedIndex) * 0.9 / Math.max(prefix.fullness(), 1e-6));
+        entriesPerJob =
+                prefix.upToIndex == wantedIndex ? Integer.MAX_VALUE : Math.max(1, Math.min(Integer.MAX_VALUE, fitting));
+        return new Selection(prefix.ranges, prefix.upToIndex, false);
+    }
+
+    /** The ranges up to a log index, which is lowered whenever they do not fit into a job. */
+    private static final class LogPrefix {
+
+        final List<SelectedRange> ranges = new ArrayList<>();
+        long upToIndex;
+        private long bytesMax;
+        private long bytes;
+
+        LogPrefix(long upToIndex, long bytesMax) {
+            this.upToIndex = upToIndex;
+            this.bytesMax = bytesMax;
+        }
+
+        double fullness() {
+            return Math.max((double) bytes / bytesMax, (double) ranges.size() / RANGES_MAX);
+        }
+
+        /** Returns whether the queue's next range may belong to the prefix too. */
+        boolean add(SelectedRange selected) {
+            if (selected.range().logIndex() > upToIndex) {
+                return false;
+            }
+            ranges.add(selected);
+            bytes += selected.estimatedBytes();
+            if (fullness() > 1) {
+                long[] indexes = ranges.stream()
+                        .mapToLong(each -> each.range().logIndex())
+                        .sorted()
+                        .toArray();
+                upToIndex = Math.max(indexes[0], indexes[indexes.length * 2 / 3] - 1);
+                ranges.removeIf(each -> each.range().logIndex() > upToIndex);
+                bytes = ranges.stream().mapToLong(SelectedRange::estimatedBytes).sum();
+                bytesMax = Math.max(bytesMax, upToIndex == indexes[0] ? 2 * bytes : 0); // One entry is never split.
+            }
+            return true;
+        }
+    }
+
+    /** Selects the retained messages of live files. */
+    public Selection fromFiles(TopicCatalog topics, List<HistoryFile> files) {
+        List<HistoryExtent> extents = files.stream()
+                .flatMap(file -> queues.history().extentsOf(file.id()).stream())
+                .sorted(Comparator.comparingInt(HistoryExtent::topicId)
+                        .thenComparingInt(HistoryExtent::queueId)
+                        .thenComparingLong(HistoryExtent::firstOffset))
+                .toList();
+        List<SelectedRange> ranges = new ArrayList<>();
+        for (HistoryExtent extent : extents) {
+            long from = Math.max(extent.firstOffset(), queues.minOffset(extent.topicId(), extent.queueId()));
+            topics.topicIncludingDeleted(extent.topicId())
+                    .ifPresent(topic -> queues.visitRanges(
+                            extent.topicId(),
+                            extent.queueId(),
+                            from,
+                            extent.endOffset(),
+                            range -> ranges.add(new SelectedRange(topic, extent.queueId(), range))));
+        }
+        long messages = extents.stream()
+                .mapToLong(extent -> extent.endOffset() - extent.firstOffset())
+                .sum();
+        return new Selection(
+                ranges,
+                queues.movedIndex(),
+                ranges.stream().mapToLong(each -> each.range().count()).sum() < messages);
+    }
+}

@@ -1,0 +1,143 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.HistoryFileWriter;
+import io.argosy.broker.state.queue.MessagePosition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongUnaryOperator;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Decides how far the log is moved to history files and trimmed, and which files are rewritten. Moving costs a second write, so the
+ * messages of topics with a short retention stay in the log, where they are deleted, unless they keep too much deleted data from
+ * being trimmed. Pure functions.
+ */
+final class HistoryPlanner {
+
+    /** Entries leave the log at this age, unless they hold messages with a short retention. */
+    static final Duration LOG_AGE_MAX = Duration.ofHours(72);
+
+    private static final Duration SHORT_RETENTION_MAX = LOG_AGE_MAX.plusDays(7);
+
+    /** From this usage on, messages with a long retention are moved, so that they do not delay a later trim. */
+    static final double EARLY_MOVE_RATIO = 0.5;
+
+    /** An early move leaves this part of the limit in the log, for followers and consumers that lag. */
+    private static final double LOG_TAIL_RATIO = 0.1;
+
+    /** Deleted data may take one in this many bytes. Retained messages of 70% then take at most 80% of the limit. */
+    private static final int GARBAGE_DIVISOR = 8;
+
+    private static final long JOB_BYTES_MAX = 256 << 20;
+    static final long SMALL_FILE_BYTES = 1 << 20;
+    private static final int SMALL_FILES_MAX = 32;
+
+    /**
+     * The state of the log.
+     *
+     * @param indexToFree returns the trim index that frees a number of bytes
+     */
+    record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree) {}
+
+    /** @param remainingBytes an estimate of the messages that must be moved before a trim frees space */
+    record Move(long upToIndex, long remainingBytes) {}
+
+    private HistoryPlanner() {}
+
+    /** Returns the size of a job, which briefly needs twice as much space. */
+    static long jobBytes(RetentionCheck check) {
+        return Math.min(JOB_BYTES_MAX, (long) (check.limitBytes() * (check.usedRatio() < 0.85 ? 0.04 : 0.02)));
+    }
+
+    static Move planMove(RetentionCheck check, Log log, List<TopicBacklog> backlogs) {
+        long retainedBytes =
+                backlogs.stream().mapToLong(TopicBacklog::retainedLogBytes).sum();
+        List<TopicBacklog> shortLived = backlogs.stream()
+                .filter(backlog ->
+                        backlog.topic().retentionAt(check.nowMillis()).compareTo(SHORT_RETENTION_MAX) <= 0)
+                .sorted(Comparator.comparingLong(TopicBacklog::retainedLogBytes))
+                .toList();
+        long byAge = Math.min(check.indexByAge(), lastIndexBefore(shortLived));
+
+        // The smallest topics are cheap to move, and must not hold back the others.
+        List<TopicBacklog> staying = new ArrayList<>();
+        long shortLivedBytes = 0;
+        for (TopicBacklog backlog : shortLived) {
+            shortLivedBytes += backlog.retainedLogBytes();
+            if (shortLivedBytes > retainedBytes / GARBAGE_DIVISOR) {
+                staying.add(backlog);
+            }
+        }
+        long tailBytes = (long) (LOG_TAIL_RATIO * check.limitBytes()) + log.segmentBytes;
+        boolean movesEarly = check.usedRatio() >= EARLY_MOVE_RATIO
+                && log.bytes > tailBytes
+                && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
+        long wanted =
+                Math.max(check.indexBySize(), movesEarly ? log.indexToFree.applyAsLong(log.bytes - tailBytes) : 0);
+
+        // Deleted data in the first segment is not behind any message. Nor is that of a trim whose segments still
+        // exist.
+        long firstSegmentEnd = Math.max(log.movedIndex + 1, log.indexToFree.applyAsLong(log.segmentBytes));
+        long garbageBytes = log.bytes - retainedBytes - log.segmentBytes;
+        if (check.indexBySize() > 0
+                && garbageBytes > Math.max(log.bytes / GARBAGE_DIVISOR, check.limitBytes() / 50)
+                && log.indexToFree.applyAsLong(2 * log.segmentBytes) > log.movedIndex) {
+            staying.removeIf(backlog -> oldestIndex(backlog) <= firstSegmentEnd);
+        }
+        long stayingEnd = lastIndexBefore(staying);
+        long remainingBytes = backlogs.stream()
+                .filter(backlog -> oldestIndex(backlog) <= firstSegmentEnd && stayingEnd > firstSegmentEnd)
+                .mapToLong(TopicBacklog::retainedLogBytes)
+                .sum();
+        long upToIndex = Math.max(byAge, Math.min(wanted, stayingEnd));
+        return new Move(Math.min(upToIndex, Math.min(check.deletableIndex(), check.appliedIndex())), remainingBytes);
+    }
+
+    private static long oldestIndex(TopicBacklog backlog) {
+        return backlog.oldestMessage().map(MessagePosition::logIndex).orElse(Long.MAX_VALUE);
+    }
+
+    /** A topic's messages in the log can begin directly after the moved ones, so it counts only if it has some there. */
+    private static long lastIndexBefore(List<TopicBacklog> backlogs) {
+        return backlogs.stream()
+                .filter(backlog -> backlog.retainedLogBytes() > 0 || backlog.sizesAreLowerBounds())
+                .mapToLong(backlog -> oldestIndex(backlog) - 1)
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /**
+     * Returns the files for one job to rewrite: those with the most deleted data, or else many small ones.
+     *
+     * @param retainedBytes the candidates, with the bytes that their retained messages take
+     */
+    static List<HistoryFile> planRewrite(
+            RetentionCheck check, Map<HistoryFile, Long> retainedBytes, boolean shortOfSpace) {
+        ToDoubleFunction<HistoryFile> retainedShare = file ->
+                (double) retainedBytes.getOrDefault(file, 0L) / file.name().sizeBytes();
+        double shareMax = shortOfSpace ? 1 - 1.0 / GARBAGE_DIVISOR : 0.5;
+        List<HistoryFile> files = retainedBytes.keySet().stream()
+                .filter(file -> retainedShare.applyAsDouble(file) <= shareMax)
+                .sorted(Comparator.comparingDouble(retainedShare).thenComparingLong(HistoryFile::id))
+                .toList();
+        if (files.isEmpty()) {
+            long smallBytes = Math.min(SMALL_FILE_BYTES, jobBytes(check) / 4);
+            files = retainedBytes.keySet().stream()
+                    .filter(file -> file.name().sizeBytes() < smallBytes)
+                    .sorted(Comparator.comparingLong(HistoryFile::id))
+                    .toList();
+            files = files.size() < SMALL_FILES_MAX ? List.of() : files;
+        }
+        // A rewrite holds the index of all its files in memory.
+        long bytesLeft = Math.min(jobBytes(check), HistoryFileWriter.FILE_BYTES_MAX);
+        int count = 0;
+        for (; count < files.size() && bytesLeft > 0; count++) {
+            bytesLeft -= retainedBytes.getOrDefault(files.get(count), 0L);
+        }
+        return files.subList(0, count);
+    }
+}

@@ -1,0 +1,240 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.history.HistoryJob;
+import io.argosy.broker.leader.history.JobSteps;
+import io.argosy.broker.leader.history.RangeSelector;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ReleaseSavedMessages;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.history.DeleteBefore.StartOffset;
+import io.argosy.broker.state.history.DropHistoryFile;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.HistoryFile.State;
+import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.saved.SavedQueue;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enforces retention from feature level 21 on. Each check runs these steps in order, on one thread that may block on the disk:
+ * raise start offsets, drop unneeded files, move the oldest entries, trim the log, and rewrite files. It keeps no progress of its
+ * own, so the next check or the next leader resumes from the replicated state.
+ */
+final class HistoryRetention implements RetentionCheck.Handler {
+
+    private static final Logger log = LoggerFactory.getLogger(HistoryRetention.class);
+
+    /** Bounds the time for which dropping the files of a large topic delays the other steps. */
+    private static final int DROPS_PER_CHECK_MAX = 64;
+
+    private final LogRetention.Dependencies dependencies;
+    private final ReplicatedState state;
+    private final QueueIndex queues;
+    private final LogSpaceGate gate;
+    private final JobSteps steps;
+    private final RangeSelector selector;
+    private final HistoryJob job;
+
+    /** The files that a rewrite would not shrink, by ID, with their retained bytes at that time. */
+    private final Map<Long, Long> unshrinkableFiles = new HashMap<>();
+
+    private boolean changed;
+
+    HistoryRetention(LogRetention.Dependencies dependencies, LogSpaceGate gate) {
+        this.dependencies = dependencies;
+        this.state = dependencies.state();
+        this.queues = state.queues();
+        this.gate = gate;
+        this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
+        this.selector = new RangeSelector(queues);
+        this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
+    }
+
+    /** Returns the bytes that this process has moved out of the log. Callable from any thread. */
+    long movedBytes() {
+        return job.movedBytes();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> handle(RetentionCheck check) {
+        return steps.start(check.isCurrent(), () -> {
+            changed = false;
+            return drop(state.history().manifest().filesIn(State.STAGED).iterator())
+                    .thenCompose(done -> deleteMessages(check))
+                    .thenCompose(policy -> dropUnneededFiles().thenCompose(done -> move(check, policy)))
+                    .thenCompose(done -> releaseSavedMessages())
+                    .thenCompose(done -> trim(check))
+                    .thenCompose(done -> rewrite(check))
+                    .thenApply(done -> changed);
+        });
+    }
+
+    private CompletableFuture<Void> propose(Command command) {
+        return steps.propose(command, Object.class).thenAccept(result -> changed |= !Boolean.FALSE.equals(result));
+    }
+
+    /** Returns the measurements after the deletion. */
+    private CompletableFuture<SpacePolicy> deleteMessages(RetentionCheck check) {
+        SpacePolicy policy = dependencies.space().refresh();
+        RetentionConfig config = dependencies.config();
+        // The log frees only whole segments, so one more is deleted.
+        Map<Integer, Long> kept = policy.bytesToKeep(
+                check.usedRatio() >= config.trimAtUsedRatio(), Math.min(config.segmentBytes(), check.limitBytes() / 8));
+        var planner = new StartOffsetPlanner(queues);
+        List<StartOffset> offsets = new ArrayList<>();
+        Map<Integer, TopicView> topics = new HashMap<>();
+        for (TopicBacklog backlog : policy.backlogs()) {
+            long keptBytes = kept.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE);
+            offsets.addAll(planner.plan(backlog, keptBytes, policy.reserveOf(backlog), check));
+            topics.put(backlog.topic().topicId(), backlog.topic());
+        }
+        if (offsets.isEmpty()) {
+            return CompletableFuture.completedFuture(policy);
+        }
+        var losses = new UnackedTrimLossFinder(state.consumerGroups()).findLossesBelow(offsets);
+        return steps.<Void>await(done -> dependencies
+                        .preTrimHook()
+                        .beforeTrim(losses, gate::isTooFullForDeadLettering, () -> done.complete(null)))
+                .thenCompose(done -> {
+                    // Dead-lettering takes seconds, in which an operator may have changed a topic to keep its messages.
+                    if (offsets.stream()
+                            .mapToInt(StartOffset::topicId)
+                            .distinct()
+                            .anyMatch(id -> !state.topics()
+                                    .topicIncludingDeleted(id)
+                                    .equals(Optional.ofNullable(topics.get(id))))) {
+                        throw new JobSteps.InterruptedJobException("a topic has changed");
+                    }
+                    return steps.awaitOutcome((Consumer<Outcome<Object>> listener) -> new TopicTruncator(
+                                    dependencies.proposer(), dependencies.clock())
+                            .deleteBefore(offsets, listener));
+                })
+                .thenApply(done -> {
+                    changed = true;
+                    return dependencies.space().refresh();
+                });
+    }
+
+    private CompletableFuture<Void> dropUnneededFiles() {
+        return drop(state.history().manifest().files().values().stream()
+                .filter(this::isBackedUpOrInGap)
+                .filter(file -> !file.hasLiveExtents() || queues.historyUsage().retainedBytes(file) == 0)
+                .limit(DROPS_PER_CHECK_MAX)
+                .iterator());
+    }
+
+    /** The backup uploads a file with the entry that made it live, so the file stays as long as that entry does. */
+    private boolean isBackedUpOrInGap(HistoryFile file) {
+        BackupState backup = state.backup().current();
+        return !backup.mode().isArchiving()
+                || file.commitIndex() <= Math.max(backup.progress().archivedIndex(), queues.trimIndex());
+    }
+
+    private CompletableFuture<Void> drop(Iterator<HistoryFile> files) {
+        return files.hasNext()
+                ? propose(new DropHistoryFile(
+                                dependencies.clock().millis(), files.next().id(), false))
+                        .thenCompose(done -> drop(files))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private CompletableFuture<Void> move(RetentionCheck check, SpacePolicy policy) {
+        long movedIndex = queues.movedIndex();
+        var logState = new HistoryPlanner.Log(
+                dependencies.raft().status().logBytes(),
+                dependencies.config().segmentBytes(),
+                movedIndex,
+                dependencies.log()::trimIndexToFree);
+        HistoryPlanner.Move move = HistoryPlanner.planMove(check, logState, policy.backlogs());
+        long savedBytes = state.savedMessages().totalBytes();
+        gate.setBytesToMove(Math.max(move.remainingBytes(), savedBytes));
+        // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up before more is
+        // moved.
+        long upToIndex = movedIndex > queues.trimIndex() ? 0 : Math.max(move.upToIndex(), queues.trimIndex());
+        if (upToIndex <= movedIndex) {
+            return CompletableFuture.completedFuture(null);
+        }
+        RangeSelector.Selection selection =
+                selector.fromLog(state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check));
+        return job.run(selection.ranges(), selection.upToIndex(), List.of()).thenRun(() -> changed = true);
+    }
+
+    private CompletableFuture<Void> releaseSavedMessages() {
+        long movedIndex = queues.movedIndex();
+        List<ReleaseSavedMessages.Release> releases = state.savedMessages().queues().stream()
+                .filter(any -> movedIndex > 0)
+                .sorted(Comparator.comparingInt(SavedQueue::topicId).thenComparingInt(SavedQueue::queueId))
+                .flatMap(saved -> state
+                        .savedMessages()
+                        .planReleaseBelow(
+                                saved,
+                                Math.max(
+                                        queues.minOffset(saved.topicId(), saved.queueId()),
+                                        state.history().endOffset(saved.topicId(), saved.queueId())))
+                        .stream())
+                .limit(ReleaseSavedMessages.RELEASES_MAX)
+                .toList();
+        return releases.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : propose(new ReleaseSavedMessages(dependencies.clock().millis(), releases));
+    }
+
+    private CompletableFuture<Void> trim(RetentionCheck check) {
+        long wanted = Math.min(queues.movedIndex(), check.deletableIndex());
+        if (wanted <= queues.trimIndex()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return steps.<Long>await(
+                        done -> dependencies.copier().copy(wanted, List.of(), check.copyBytesMax(), done::complete))
+                .thenCompose(upToIndex -> upToIndex <= queues.trimIndex()
+                        ? CompletableFuture.completedFuture(null)
+                        : propose(new TrimLog(check.nowMillis(), upToIndex))
+                                .thenRun(() -> log.info(
+                                        "trimmed the log upToIndex={} usedPercent={}",
+                                        upToIndex,
+                                        Math.round(100 * check.usedRatio()))));
+    }
+
+    private CompletableFuture<Void> rewrite(RetentionCheck check) {
+        HistoryManifest manifest = state.history().manifest();
+        unshrinkableFiles.keySet().retainAll(manifest.files().keySet());
+        Map<HistoryFile, Long> candidates = new HashMap<>();
+        for (HistoryFile file : manifest.filesIn(State.LIVE)) {
+            long bytes = queues.historyUsage().retainedBytes(file);
+            if (bytes > 0
+                    && bytes != unshrinkableFiles.getOrDefault(file.id(), 0L)
+                    && state.localHistory().directory().hasIntact(file.name())
+                    && isBackedUpOrInGap(file)) {
+                candidates.put(file, bytes);
+            }
+        }
+        List<HistoryFile> files = HistoryPlanner.planRewrite(
+                check, candidates, check.usedRatio() >= dependencies.config().throttleAtUsedRatio());
+        // A rewrite needs space until its inputs are deleted, so it waits for those of the previous one.
+        if (files.isEmpty() || !manifest.filesIn(State.RETIRED).isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        RangeSelector.Selection selection = selector.fromFiles(state.topics(), files);
+        // A batch is kept whole, even if most of its messages are deleted.
+        if (!selection.omitsMessages()
+                && (files.size() == 1 || files.get(0).name().sizeBytes() >= HistoryPlanner.SMALL_FILE_BYTES)) {
+            files.forEach(file -> unshrinkableFiles.put(file.id(), candidates.getOrDefault(file, 0L)));
+            return CompletableFuture.completedFuture(null);
+        }
+        return job.run(selection.ranges(), manifest.movedIndex(), files).thenCompose(done -> dropUnneededFiles());
+    }
+}

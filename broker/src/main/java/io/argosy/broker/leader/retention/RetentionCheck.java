@@ -1,0 +1,35 @@
+package io.argosy.broker.leader.retention;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What one check of the leader's storage has found.
+ *
+ * @param usedRatio the size of the log and the history files, as a fraction of {@code limitBytes}
+ * @param expiryIsDue whether messages are deleted by age in this check
+ * @param indexBySize the trim that would free enough space if it moved nothing; 0 while there is enough
+ * @param indexByAge the last entry that is too old for the log; 0 if there is none, or if it was not looked up
+ * @param deletableIndex the last entry that the backup lets a trim delete
+ * @param copyBytesMax the bytes that may be copied through the log before a trim
+ * @param isCurrent tests whether the term and the rules of retention are still those of this check
+ */
+public record RetentionCheck(
+        long nowMillis,
+        long appliedIndex,
+        long limitBytes,
+        double usedRatio,
+        boolean expiryIsDue,
+        long indexBySize,
+        long indexByAge,
+        long deletableIndex,
+        long copyBytesMax,
+        BooleanSupplier isCurrent) {
+
+    /** Acts on a check. */
+    public interface Handler {
+
+        /** Starts the work. It may block on the disk. The result tells whether the next check may find more to do at once. */
+        CompletableFuture<Boolean> handle(RetentionCheck check);
+    }
+}

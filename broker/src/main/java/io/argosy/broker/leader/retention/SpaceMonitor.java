@@ -1,0 +1,115 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Computes the {@link SpacePolicy} from this replica's state, and holds the latest one. Any thread may call it. Unless noted, its
+ * methods may block on the disk.
+ */
+public final class SpaceMonitor {
+
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final RaftNode raft;
+    private final ReplicatedState state;
+    private final TopicBacklogs backlogs;
+    private final LogCapacity capacity;
+
+    // Until the first measurement, the limits reject nothing.
+    private volatile long limitBytes = Long.MAX_VALUE / 4;
+    private final AtomicLong poolBytes = new AtomicLong(-1);
+
+    private volatile NamespaceReserves namespaces = NamespaceReserves.NONE;
+    private volatile Optional<SpacePolicy> latestPolicy = Optional.empty();
+
+    // Used only by the thread that calls refreshIfDue.
+    private boolean wasLeading;
+    private long lastRefreshNanos;
+
+    /** Creates the monitor. Call it before the first entry is applied. */
+    public SpaceMonitor(RaftNode raft, ReplicatedState state, TopicBacklogs backlogs, LogCapacity capacity) {
+        this.raft = raft;
+        this.state = state;
+        this.backlogs = backlogs;
+        this.capacity = capacity;
+        state.settings().onChange(this::readNamespaces);
+        readNamespaces();
+    }
+
+    private void readNamespaces() {
+        namespaces = state.settings().current().map(NamespaceReserves::of).orElse(NamespaceReserves.NONE);
+    }
+
+    /** Returns the namespaces and their limits. Does not block. */
+    public NamespaceReserves namespaces() {
+        return namespaces;
+    }
+
+    /** Measures the limits now. */
+    public StorageLimits limits() {
+        RaftStatus status = raft.status();
+        // Saved messages count as free space. Otherwise saving them would shrink the pool that they must fit into.
+        long limit = capacity.logBytesMax(
+                status.logBytes() + state.localHistory().sizeBytes(),
+                status.spareSegmentBytes() + state.savedMessages().totalBytes());
+        limitBytes = limit;
+        // A limit that follows the free disk space changes all the time, so the pool shrinks only after it has fallen
+        // by a fifth.
+        long regular = StorageLimits.poolBytesFor(limit);
+        poolBytes.updateAndGet(previous ->
+                capacity.isFixed() ? regular : Math.max(regular, Math.min(previous, regular + regular / 4)));
+        return lastLimits();
+    }
+
+    /** Returns the limits as last measured. Does not block. */
+    public StorageLimits lastLimits() {
+        long pool = poolBytes.get();
+        return new StorageLimits(
+                limitBytes,
+                pool < 0 ? TopicLimits.RESERVE_BYTES_MAX : pool,
+                namespaces,
+                state.features().isOn(Feature.HISTORY_FILES));
+    }
+
+    /** Returns the policy that the leader refreshes every few seconds; empty on a follower. Does not block. */
+    public Optional<SpacePolicy> latestPolicy() {
+        return latestPolicy;
+    }
+
+    /** Measures all topics now. A deletion must use this method. Call it only on the leader. */
+    public SpacePolicy refresh() {
+        SpacePolicy policy = new SpacePolicy(limits(), backlogs.measureAll());
+        latestPolicy = Optional.of(policy).filter(any -> hasSizes());
+        return policy;
+    }
+
+    /** Returns the policy for display, on any replica. It uses {@link TopicBacklogs#recentBacklogs}. */
+    public SpacePolicy recentPolicy() {
+        return new SpacePolicy(limits(), backlogs.recentBacklogs());
+    }
+
+    /** Returns whether the feature level lets the state count the bytes of topics. Does not block. */
+    boolean hasSizes() {
+        return state.features().isOn(Feature.RESERVES);
+    }
+
+    /** Keeps {@link #latestPolicy} up to date. Call it about twice a second, from one thread. */
+    public void refreshIfDue(boolean leading, long nowNanos) {
+        if (leading == wasLeading && Math.abs(nowNanos - lastRefreshNanos) < REFRESH_NANOS) {
+            return;
+        }
+        wasLeading = leading;
+        lastRefreshNanos = nowNanos;
+        // Followers track the limits too, so that a new leader knows them at once.
+        var unused = limits();
+        latestPolicy = leading && hasSizes() ? Optional.of(recentPolicy()) : Optional.empty();
+    }
+}

@@ -1,0 +1,167 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.history.DeleteBefore.StartOffset;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.MessagePosition;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.TopicIndexScanner;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds the start offsets that enforce the topics' retention periods and sizes, and the {@link SpacePolicy}. May block on the disk. */
+record StartOffsetPlanner(QueueIndex queues) {
+
+    private static final Logger log = LoggerFactory.getLogger(StartOffsetPlanner.class);
+
+    private static final int SAMPLES_MAX = 1024;
+
+    /** Steps of this size, modulo 1, spread samples evenly without following any pattern in the sizes of the queues. */
+    private static final double GOLDEN_RATIO = 0.618_033_988_749_895;
+
+    /** A lack of space deletes the read messages up to one log index, and all messages up to another. */
+    private record Cut(long readUpToIndex, long allUpToIndex) {
+
+        static final Cut NONE = new Cut(0, 0);
+    }
+
+    /**
+     * Returns the start offsets of a topic that must rise.
+     *
+     * @param keptBytes the size to which the topic is cut
+     * @param reserveBytes its reserve
+     */
+    List<StartOffset> plan(TopicBacklog backlog, long keptBytes, long reserveBytes, RetentionCheck check) {
+        TopicView topic = backlog.topic();
+        int topicId = topic.topicId();
+        long now = check.nowMillis();
+        long sinceMillis = check.expiryIsDue() && !queues.isExpirySuspended(now)
+                ? now - topic.retentionAt(now).toMillis()
+                : Long.MIN_VALUE;
+        long bytesMax = topic.retentionBytesAt(now);
+        Cut cut = cutOf(backlog, keptBytes, reserveBytes, check.appliedIndex());
+        TopicIndexScanner scanner = queues.scanner(topicId);
+        List<StartOffset> offsets = new ArrayList<>();
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            long start = queues.minOffset(topicId, queueId);
+            long firstUnread = backlog.firstUnreadOffsets().getOrDefault(queueId, Long.MAX_VALUE);
+            var rule =
+                    new Rule(sinceMillis, queues.cumulativeQueueBytes(topicId, queueId) - bytesMax, cut, firstUnread);
+            try {
+                if (queues.firstMessageAtOrAfter(topicId, queueId, 0)
+                        .filter(first -> !rule.retains(first))
+                        .isPresent()) {
+                    start = scanner.firstOffsetMatching(queueId, rule::retains);
+                }
+            } catch (CorruptEntryException e) {
+                log.warn(
+                        "old messages are deleted later topic={} queueId={} cause={}",
+                        topic.name(),
+                        queueId,
+                        e.getMessage());
+            }
+            if (start > queues.storedStartOffset(topicId, queueId)) {
+                offsets.add(new StartOffset(topicId, queueId, start));
+            }
+        }
+        return offsets;
+    }
+
+    /** Decides which messages of a queue are retained. A range is retained as a whole if its last message is. */
+    private record Rule(long sinceMillis, long deletedBytes, Cut cut, long firstUnread) {
+
+        boolean retains(MessagePosition message) {
+            return retains(message.timestampMillis(), message.queueBytesBefore(), message.logIndex(), message.offset());
+        }
+
+        boolean retains(ConsecutiveMessageRange range) {
+            return retains(
+                    range.timestampMillis(), range.cumulativeBytesAtEnd(), range.logIndex(), range.endOffset() - 1);
+        }
+
+        private boolean retains(long millis, long bytes, long logIndex, long offset) {
+            return millis >= sinceMillis
+                    && bytes > deletedBytes
+                    && logIndex > cut.allUpToIndex
+                    && (logIndex > cut.readUpToIndex || offset >= firstUnread);
+        }
+    }
+
+    /** @param measuredIndex the backlog covers the messages up to this index. Later ones may be unread, although it omits them */
+    private Cut cutOf(TopicBacklog backlog, long keptBytes, long reserveBytes, long measuredIndex) {
+        // A cut is an estimate, so it stays clear of the reserve. It takes at most half, in case the disk is full only
+        // briefly.
+        long half = backlog.topic().isDeleted() ? 0 : backlog.retainedBytes() / 2;
+        long excessBytes =
+                backlog.retainedBytes() - Math.max(keptBytes, Math.max(half, reserveBytes + reserveBytes / 8));
+        long readBytes = backlog.retainedBytes() - backlog.unreadBytes();
+        if (excessBytes <= 0) {
+            return Cut.NONE;
+        }
+        try {
+            if (excessBytes < readBytes) {
+                return new Cut(
+                        Math.min(measuredIndex, logIndexAt(backlog, false, (double) excessBytes / readBytes)), 0);
+            }
+            double unreadFraction = (double) (excessBytes - readBytes) / backlog.unreadBytes();
+            return new Cut(measuredIndex, excessBytes == readBytes ? 0 : logIndexAt(backlog, true, unreadFraction));
+        } catch (CorruptEntryException e) {
+            log.warn("space is freed later topic={} cause={}", backlog.topic().name(), e.getMessage());
+            return Cut.NONE;
+        }
+    }
+
+    /**
+     * Estimates the log index below which a fraction of the topic's read or unread bytes lies. It looks up a sample of positions,
+     * because a search in all queues together would take too long.
+     */
+    private long logIndexAt(TopicBacklog backlog, boolean unread, double fraction) {
+        record Span(int queueId, long from) {}
+        int topicId = backlog.topic().topicId();
+        // Without sizes, all messages count alike.
+        boolean byOffset = backlog.sizesAreLowerBounds();
+        NavigableMap<Long, Span> spans = new TreeMap<>();
+        long total = 0;
+        for (int queueId = 0; queueId < backlog.topic().queueCount(); queueId++) {
+            long border = backlog.firstUnreadOffsets().getOrDefault(queueId, Long.MAX_VALUE);
+            long from = coordinate(topicId, queueId, unread ? border : 0, byOffset);
+            long to = coordinate(topicId, queueId, unread ? Long.MAX_VALUE : border, byOffset);
+            if (from < to) {
+                spans.put(total, new Span(queueId, from));
+                total += to - from;
+            }
+        }
+        long[] samples = new long[spans.isEmpty() ? 0 : Math.min(SAMPLES_MAX, 64 + 8 * spans.size())];
+        for (int i = 0; i < samples.length; i++) {
+            long position = (long) (i * GOLDEN_RATIO % 1 * total);
+            Map.Entry<Long, Span> span = Objects.requireNonNull(spans.floorEntry(position));
+            int queueId = span.getValue().queueId;
+            long at = span.getValue().from + position - span.getKey();
+            samples[i] = queues.firstMessageAtOrAfter(
+                            topicId, queueId, byOffset ? at : queues.offsetAtBytes(topicId, queueId, at))
+                    .map(MessagePosition::logIndex)
+                    .orElse(0L);
+        }
+        Arrays.sort(samples);
+        if (samples.length == 0 || fraction >= 1) {
+            return samples.length == 0 ? 0 : Long.MAX_VALUE;
+        }
+        return samples[(int) (fraction * samples.length)];
+    }
+
+    /** Returns the position in its queue of the first retained message at or after the offset, as an offset or in bytes. */
+    private long coordinate(int topicId, int queueId, long offset, boolean byOffset) {
+        return queues.firstMessageAtOrAfter(topicId, queueId, offset)
+                .map(message -> byOffset ? message.offset() : message.queueBytesBefore())
+                .orElseGet(() ->
+                        byOffset ? queues.maxOffset(topicId, queueId) : queues.cumulativeQueueBytes(topicId, queueId));
+    }
+}

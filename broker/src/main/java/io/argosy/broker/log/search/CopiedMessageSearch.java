@@ -1,0 +1,161 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.saved.SavedQueue;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Searches the messages whose log entries were trimmed: those in history files, whose filters exclude most files, and saved ones.
+ * Results are ordered by the original log positions.
+ */
+record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
+
+    /** A part of the search. All its messages lie beyond the position, in the direction of the search. */
+    private record Task(SearchPosition position, Runnable work) {}
+
+    /**
+     * Visits the matching messages between two log positions, in either direction.
+     *
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the search reached its time or byte limit
+     */
+    Optional<SearchPosition> visitMessages(
+            SearchMatcher matcher,
+            SearchPosition from,
+            SearchPosition to,
+            BooleanSupplier over,
+            Predicate<MessageLogOccurrence> visitor) {
+        return new Search(matcher, from, to, visitor).run(over);
+    }
+
+    private final class Search {
+
+        private final SearchMatcher matcher;
+        private final SearchPosition from;
+        private final SearchPosition to;
+        private final Predicate<MessageLogOccurrence> visitor;
+        private final boolean upwards;
+        private final Comparator<SearchPosition> order;
+        private final PriorityQueue<Task> tasks;
+
+        /** During an upgrade, a message can be both saved and in a file. It is visited once, because this has passed it. */
+        private SearchPosition lastVisited;
+
+        Search(SearchMatcher matcher, SearchPosition from, SearchPosition to, Predicate<MessageLogOccurrence> visitor) {
+            this.matcher = matcher;
+            this.from = from;
+            this.to = to;
+            this.visitor = visitor;
+            upwards = from.compareTo(to) <= 0;
+            order = upwards ? Comparator.naturalOrder() : Comparator.reverseOrder();
+            tasks = new PriorityQueue<>(Comparator.comparing(Task::position, order));
+            lastVisited = from;
+        }
+
+        Optional<SearchPosition> run(BooleanSupplier over) {
+            for (SavedQueue saved : queues.savedMessages().queues()) {
+                if (matcher.mayBeInTopic(saved.topicId())) {
+                    addOffsets(saved.topicId(), saved.queueId(), saved.firstOffset(), saved.endOffset());
+                }
+            }
+            for (HistoryFile file : queues.history().manifest().filesIn(HistoryFile.State.LIVE)) {
+                if (file.topics().stream().anyMatch(part -> matcher.mayBeInTopic(part.topicId()))) {
+                    add(file.firstLogIndex(), file.lastLogIndex(), () -> searchFile(file));
+                }
+            }
+            while (!tasks.isEmpty() && order.compare(tasks.element().position, to) < 0) {
+                Task task = tasks.remove();
+                if (order.compare(task.position, from) > 0 && over.getAsBoolean()) {
+                    return Optional.of(task.position);
+                }
+                task.work.run();
+            }
+            return Optional.empty();
+        }
+
+        private void add(long firstLogIndex, long lastLogIndex, Runnable work) {
+            SearchPosition low = SearchPosition.before(firstLogIndex);
+            SearchPosition high = SearchPosition.after(lastLogIndex);
+            if (order.compare(upwards ? high : low, from) > 0) {
+                tasks.add(new Task(upwards ? low : high, work));
+            }
+        }
+
+        private void searchFile(HistoryFile file) {
+            List<HistoryExtent> extents = queues.history().extentsOf(file.id());
+            if (extents.isEmpty()) {
+                throw new NotCommittedException("a history file was replaced during the search");
+            }
+            ByteBuffer filter = queues.historyReader().filter(file);
+            if (matcher.mightMatch(new SearchIndexFiles.BloomFilterData(filter, ByteBuffer.allocate(0), false))) {
+                extents.stream()
+                        .filter(extent -> matcher.mayBeInTopic(extent.topicId()))
+                        .forEach(extent -> add(
+                                extent.firstLogIndex(),
+                                extent.lastLogIndex(),
+                                () -> addOffsets(
+                                        extent.topicId(), extent.queueId(), extent.firstOffset(), extent.endOffset())));
+            }
+        }
+
+        /** Adds the messages of a queue in [low, high) that lie beyond the start of the search. */
+        private void addOffsets(int topicId, int queueId, long low, long high) {
+            long border = queues.firstOffsetFromLogIndex(topicId, queueId, from.logIndex() + (upwards ? 0 : 1));
+            addNextRange(
+                    topicId, queueId, upwards ? Math.max(low, border) : low, upwards ? high : Math.min(high, border));
+        }
+
+        private void addNextRange(int topicId, int queueId, long low, long high) {
+            Optional<ConsecutiveMessageRange> next = low >= high
+                    ? Optional.empty()
+                    : upwards
+                            ? queues.locate(topicId, queueId, low, Integer.MAX_VALUE, 1).stream()
+                                    .findFirst()
+                            : queues.rangeBefore(topicId, queueId, high);
+            next.filter(range -> range.baseOffset() < high)
+                    .ifPresent(range -> tasks.add(new Task(
+                            new SearchPosition(range.logIndex(), range.firstOrdinal() + (upwards ? -1 : range.count())),
+                            () -> {
+                                List<StoredMessage> messages = reader.read(topicId, queueId, range, !upwards);
+                                if (messages.stream().allMatch(message -> visit(topicId, queueId, message))) {
+                                    long offset = TopicMessagePager.nextOffset(range, messages, !upwards);
+                                    addNextRange(topicId, queueId, upwards ? offset : low, upwards ? high : offset);
+                                } else {
+                                    tasks.clear();
+                                }
+                            })));
+        }
+
+        /** Returns whether the search continues. */
+        private boolean visit(int topicId, int queueId, StoredMessage message) {
+            SearchPosition position = new SearchPosition(message.logIndex(), message.ordinal());
+            if (order.compare(position, lastVisited) <= 0) {
+                return true;
+            }
+            lastVisited = position;
+            return order.compare(position, to) < 0
+                    && (!matcher.matches(message.bytes(), 0, message.bytes().remaining(), topicId)
+                            || visitor.test(new MessageLogOccurrence(
+                                    message.logIndex(),
+                                    0,
+                                    message.ordinal(),
+                                    message.timestampMillis(),
+                                    topicId,
+                                    queueId,
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    message.bytes())));
+        }
+    }
+}
