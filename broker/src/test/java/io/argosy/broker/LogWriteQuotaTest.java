@@ -42,6 +42,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.AfterAll;
@@ -155,6 +156,23 @@ final class LogWriteQuotaTest {
                 () -> assertThat(callKafka(USER, commit, 8).toString()).contains("errorCode=0");
         assertThat(costOf(request).chargedBytes).isGreaterThan(4096);
         assertWaitsForTheQuota("commit", request);
+    }
+
+    /** The sweep deletes no records, because it names offset 0. */
+    @Test
+    void deletionOfRecordsIsChargedAndWaitsForTheQuota() throws Exception {
+        var target = new KafkaPermissionsTest.Target("purged", Uuid.ZERO_UUID, "none", false);
+        var unused = server.adminChannel().createTopic(TestProtos.createTopicRequest("purged", 1));
+        var deletion = (DeleteRecordsRequestData) target.request(ApiMessageType.DELETE_RECORDS, 2);
+        deletion.topics().get(0).partitions().get(0).setOffset(-1);
+        Callable<?> request =
+                () -> assertThat(callKafka(USER, deletion, 2).toString()).contains("errorCode=0");
+
+        callKafka(TestUser.SUPERUSER, target.request(ApiMessageType.PRODUCE, 11), 11);
+        assertThat(costOf(request).chargedBytes).isPositive();
+        await().untilAsserted(() -> assertThat(costOf(request)).isEqualTo(new Cost(0, 0)));
+        callKafka(TestUser.SUPERUSER, target.request(ApiMessageType.PRODUCE, 11), 11);
+        assertWaitsForTheQuota("deletion", request);
     }
 
     /** These requests need a valid receipt handle, which the sweep lacks. */

@@ -45,6 +45,7 @@ import io.argosy.proto.v1.ListTimersRequest;
 import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.NotedChange;
+import io.argosy.proto.v1.PlanTruncationRequest;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.ProduceRequest;
 import io.argosy.proto.v1.PurgeTopicRequest;
@@ -52,6 +53,7 @@ import io.argosy.proto.v1.RecallTimerRequest;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SpreadTopicRequest;
+import io.argosy.proto.v1.TruncateTopicRequest;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.Address;
@@ -277,6 +279,8 @@ class RpcAuthorizationMatrixTest {
                 .add("UndeleteTopic", UndeleteRequest.newBuilder().setName(topic))
                 .add("UndeleteGroup", UndeleteRequest.newBuilder().setName(group))
                 .add("PurgeTopic", PurgeTopicRequest.newBuilder().setName(topic))
+                .add("PlanTruncation", PlanTruncationRequest.newBuilder().setName(topic))
+                .add("TruncateTopic", TruncateTopicRequest.newBuilder().setName(topic))
                 .add("DeleteGroup", DeleteGroupRequest.newBuilder().setName(group))
                 .add("ConfigureGroup", ConfigureGroupRequest.newBuilder().setName(group))
                 .add("ForgetTopic", ForgetTopicRequest.newBuilder().setGroup(group))
@@ -465,11 +469,11 @@ class RpcAuthorizationMatrixTest {
             }
         }
         assertThat(wrong).isEmpty();
-        // At each of the two replicas. DeleteTopic was not called, and CheckChanges changes nothing.
+        // At each of the two replicas. DeleteTopic was not called, and CheckChanges and PlanTruncation change nothing.
         long managed = rows.values().stream()
                         .filter(row -> row.requirement == Requirement.TO_MANAGE)
                         .count()
-                - 2;
+                - 3;
         await().untilAsserted(() -> assertThat(auditedChangesBy(TestUser.MANAGER))
                 .hasSize((int) (2 * managed))
                 .allMatch(change -> change.hasOutcome()

@@ -16,6 +16,9 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -61,6 +64,16 @@ final class AdminRequests {
                 .setTopics(Stream.of(names)
                         .map(name -> new DeleteTopicState().setName(name))
                         .toList());
+    }
+
+    static DeleteRecordsRequestData deleteRecords(String topic, DeleteRecordsPartition... partitions) {
+        return new DeleteRecordsRequestData()
+                .setTimeoutMs(Requests.NEVER_MILLIS)
+                .setTopics(List.of(new DeleteRecordsTopic().setName(topic).setPartitions(List.of(partitions))));
+    }
+
+    static DeleteRecordsPartition before(long offset) {
+        return new DeleteRecordsPartition().setOffset(offset);
     }
 
     static DeleteTopicsRequestData deleteTopicsById(Uuid... ids) {

@@ -2,12 +2,14 @@ package io.argosy.chaos.frames;
 
 import static io.argosy.chaos.frames.AdminRequests.ONE_DAY;
 import static io.argosy.chaos.frames.AdminRequests.RETENTION;
+import static io.argosy.chaos.frames.AdminRequests.before;
 import static io.argosy.chaos.frames.AdminRequests.configOf;
 import static io.argosy.chaos.frames.AdminRequests.configOfBroker;
 import static io.argosy.chaos.frames.AdminRequests.createPartitions;
 import static io.argosy.chaos.frames.AdminRequests.createTopics;
 import static io.argosy.chaos.frames.AdminRequests.deleteGroups;
 import static io.argosy.chaos.frames.AdminRequests.deleteOffset;
+import static io.argosy.chaos.frames.AdminRequests.deleteRecords;
 import static io.argosy.chaos.frames.AdminRequests.deleteTopics;
 import static io.argosy.chaos.frames.AdminRequests.deleteTopicsById;
 import static io.argosy.chaos.frames.AdminRequests.describeConfigs;
@@ -127,6 +129,7 @@ final class PermissionScenarios {
                 setConfigs(configOf(name), ONE_DAY).setValidateOnly(true),
                 createTopics(newTopic(name)),
                 createPartitions(3, name),
+                deleteRecords(name, before(0)),
                 deleteTopics(name));
     }
 

@@ -49,7 +49,7 @@ final class Requests {
     static int highestVersion(ApiKeys api) {
         return switch (api) {
             case DESCRIBE_CLUSTER, CONSUMER_GROUP_HEARTBEAT, SASL_HANDSHAKE, INCREMENTAL_ALTER_CONFIGS -> 1;
-            case SASL_AUTHENTICATE, ALTER_CONFIGS, DELETE_GROUPS -> 2;
+            case SASL_AUTHENTICATE, ALTER_CONFIGS, DELETE_GROUPS, DELETE_RECORDS -> 2;
             case CREATE_PARTITIONS -> 3;
             case API_VERSIONS, INIT_PRODUCER_ID, FIND_COORDINATOR, HEARTBEAT, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
             case OFFSET_FOR_LEADER_EPOCH -> 4;

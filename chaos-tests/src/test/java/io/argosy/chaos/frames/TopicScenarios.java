@@ -2,14 +2,22 @@ package io.argosy.chaos.frames;
 
 import static io.argosy.chaos.frames.AdminRequests.ONE_DAY;
 import static io.argosy.chaos.frames.AdminRequests.RETENTION;
+import static io.argosy.chaos.frames.AdminRequests.before;
 import static io.argosy.chaos.frames.AdminRequests.createPartitions;
 import static io.argosy.chaos.frames.AdminRequests.createTopics;
+import static io.argosy.chaos.frames.AdminRequests.deleteRecords;
 import static io.argosy.chaos.frames.AdminRequests.deleteTopics;
 import static io.argosy.chaos.frames.AdminRequests.deleteTopicsById;
 import static io.argosy.chaos.frames.AdminRequests.describeLogDirs;
 import static io.argosy.chaos.frames.AdminRequests.newTopic;
 import static io.argosy.chaos.frames.Batches.batch;
+import static io.argosy.chaos.frames.Requests.EARLIEST;
+import static io.argosy.chaos.frames.Requests.LATEST;
 import static io.argosy.chaos.frames.Requests.UNKNOWN_PARTITION;
+import static io.argosy.chaos.frames.Requests.at;
+import static io.argosy.chaos.frames.Requests.fetch;
+import static io.argosy.chaos.frames.Requests.fromOffset;
+import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.produce;
 import static io.argosy.chaos.frames.Requests.to;
 
@@ -28,7 +36,7 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
-/** CreateTopics, DeleteTopics, CreatePartitions and DescribeLogDirs. */
+/** CreateTopics, DeleteTopics, DeleteRecords, CreatePartitions and DescribeLogDirs. */
 final class TopicScenarios {
 
     private static final int UNKNOWN_NODE = 99;
@@ -121,6 +129,29 @@ final class TopicScenarios {
         s.ask("assignment to an unknown node", assigned(createPartitions(8, name), UNKNOWN_NODE));
         s.ask("too few assignments", assigned(createPartitions(9, name), s.nodeId()));
         s.ask("assignment", assigned(createPartitions(8, name), s.nodeId()));
+    }
+
+    static void recordDeletion(Scenario s) {
+        Topic topic = s.topic(batch("a", "b", "c", "d", "e"), batch("f", "g"));
+        String name = topic.name();
+        s.observeEachVersion(
+                ApiKeys.DELETE_RECORDS, version -> s.call(deleteRecords(name, before(1 + version)), version));
+        for (long offset : List.of(3L, 1L, 0L, 8L, -2L)) {
+            s.ask("from 3 to " + offset, deleteRecords(name, before(offset)));
+        }
+        s.ask("earliest offset", listOffsets(topic, at(EARLIEST)));
+        s.observe("fetch below the start", s.errors(s.call(fetch(topic, fromOffset(2)))));
+        s.observe("fetch at the start", s.errors(s.call(fetch(topic, fromOffset(3)))));
+        s.ask("repeated partition", deleteRecords(name, before(6), before(4)));
+        s.ask("to the end", deleteRecords(name, before(LATEST)));
+        s.ask("send afterwards", produce(topic, batch("h")));
+        s.ask("empty partition", deleteRecords(name, before(LATEST).setPartitionIndex(1)));
+        s.ask(
+                "unknown and existing partition",
+                deleteRecords(name, before(0).setPartitionIndex(UNKNOWN_PARTITION), before(8)));
+        s.ask("unknown topic", deleteRecords(s.unknownTopic().name(), before(0)));
+        s.ask("illegal name", deleteRecords("a b", before(0)));
+        s.ask("no partitions", deleteRecords(name));
     }
 
     static void logDirectories(Scenario s) {

@@ -18,10 +18,12 @@ import io.argosy.proto.v1.DropFilterRequest;
 import io.argosy.proto.v1.ExplainMessageRequest;
 import io.argosy.proto.v1.ForgetTopicRequest;
 import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.PlanTruncationRequest;
 import io.argosy.proto.v1.PurgeTopicRequest;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.ReportStopResponse;
 import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.TruncateTopicRequest;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
@@ -111,6 +113,17 @@ final class AdminRpcTable {
                 AdminGrpc.getCheckChangesMethod(),
                 RequiredAccess.permissions(ChangeSimulation::requiredPermissions),
                 leaderOnlyHandler((request, call) -> ChangeSimulation.check(dependencies, clock, request, call)));
+
+        TruncationHandler truncations = new TruncationHandler(dependencies, clock);
+        addUnauditedRpc(
+                AdminGrpc.getPlanTruncationMethod(),
+                topicAccess(Action.MANAGE, PlanTruncationRequest::getName),
+                leaderOnlyHandler(Feature.HISTORY_FILES, truncations::plan));
+        addRpc(
+                AdminGrpc.getTruncateTopicMethod(),
+                topicAccess(Action.MANAGE, TruncateTopicRequest::getName),
+                AuditRule.ofTopic(AuditEventFormatter.TRUNCATE_ACTION),
+                leaderOnlyHandler(Feature.HISTORY_FILES, truncations::truncate));
 
         UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
         // The leader serves this list, because a follower may not have applied the latest deletion yet.

@@ -25,6 +25,7 @@ final class AuditEventFormatter {
     /** The length at which an audit event truncates one value. It is small because many events are retained. */
     static final int CHARS_MAX = 1000;
 
+    static final String TRUNCATE_ACTION = "truncate topic";
     static final String REDRIVE_ACTION = "send dead letters back";
     static final String REDRIVE_TO_GROUP = "redrive dead letters to their group";
 

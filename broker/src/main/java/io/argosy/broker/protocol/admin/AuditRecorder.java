@@ -203,11 +203,22 @@ public final class AuditRecorder {
             case NOTE_KIND_LOGIN -> "login";
             case NOTE_KIND_READ -> "read:" + user;
             case NOTE_KIND_REFUSED -> "refused:" + user;
-            case NOTE_KIND_CHANGE, UNRECOGNIZED -> "change:" + user;
+            case NOTE_KIND_CHANGE, UNRECOGNIZED -> bucketPrefixOfChange(note) + user;
         };
         int kept =
                 user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? EVENTS_PER_CATEGORY : EVENTS_PER_USER;
         return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT_NUMBER, room, kept, content);
+    }
+
+    /**
+     * Applications truncate topics on a schedule, and Kafka Streams purges its repartition topics twice a minute. Neither
+     * may evict other changes, and those purges must not evict other truncations.
+     */
+    private static String bucketPrefixOfChange(ChangeNote note) {
+        if (!note.getAction().equals(AuditEventFormatter.TRUNCATE_ACTION)) {
+            return "change:";
+        }
+        return note.getResource().endsWith("-repartition") ? "purge:" : "truncation:";
     }
 
     /** An event that cannot be parsed comes from a newer version, and is treated as having no user. */

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import static io.argosy.broker.protocol.kafka.KafkaError.COORDINATOR_NOT_AVAILABLE;
 import static io.argosy.broker.protocol.kafka.KafkaError.NOT_CONTROLLER;
 import static io.argosy.broker.protocol.kafka.KafkaError.NOT_COORDINATOR;
+import static io.argosy.broker.protocol.kafka.KafkaError.NOT_LEADER_OR_FOLLOWER;
 import static io.argosy.broker.protocol.kafka.KafkaError.REQUEST_TIMED_OUT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -20,6 +21,7 @@ record AdminHandlerWiring(
         add(CreateTopics.API, NOT_CONTROLLER, TopicAdminHandler::new, TopicAdminHandler::create);
         add(CreatePartitions.API, NOT_CONTROLLER, TopicAdminHandler::new, TopicAdminHandler::addPartitions);
         add(DeleteTopics.API, NOT_CONTROLLER, TopicAdminHandler::new, TopicAdminHandler::delete);
+        add(DeleteRecords.API, NOT_LEADER_OR_FOLLOWER, DeleteRecordsHandler::new, DeleteRecordsHandler::delete);
         add(DescribeLogDirs.API, REQUEST_TIMED_OUT, TopicAdminHandler::new, TopicAdminHandler::describeSizes);
         add(DescribeConfigs.API, REQUEST_TIMED_OUT, ConfigAdminHandler::new, ConfigAdminHandler::describe);
         add(AlterConfigs.API, NOT_CONTROLLER, ConfigAdminHandler::new, ConfigAdminHandler::replace);

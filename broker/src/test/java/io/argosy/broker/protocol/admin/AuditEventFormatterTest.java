@@ -84,6 +84,7 @@ class AuditEventFormatterTest {
                         "ListTopics",
                         "ListDeleted",
                         "CheckChanges",
+                        "PlanTruncation",
                         "ListGroups",
                         "ListClients",
                         "ListDeadLetters",

@@ -32,6 +32,7 @@ import picocli.CommandLine.Parameters;
             TopicCommand.Describe.class,
             DeleteTopicCommand.class,
             UndeleteTopicCommand.class,
+            TruncateTopicCommand.class,
             AlterTopicCommand.class,
             SpreadTopicCommand.class
         },

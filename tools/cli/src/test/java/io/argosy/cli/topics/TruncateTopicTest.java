@@ -1,0 +1,80 @@
+package io.argosy.cli.topics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.cli.ClusterPerClass;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.embedded.DevCluster;
+import java.io.IOException;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@code argosy topic truncate} in a cluster with two broker groups. */
+final class TruncateTopicTest extends ClusterPerClass {
+
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.start(
+                directory.resolve("data"), ports -> ports.alone().withGroups(2));
+    }
+
+    private void send(String topic, int count) {
+        for (int i = 0; i < count; i++) {
+            runOk("produce " + topic + " -m m" + i);
+        }
+    }
+
+    private long deleted(String arguments) throws IOException {
+        return runOk("topic truncate --yes -o json " + arguments).number("messages");
+    }
+
+    @Test
+    void suggestedConfirmationDeletesOnlyTheMessagesThatWereShown() throws IOException {
+        runOk("topic create shown --queues 1");
+        send("shown", 3);
+        runOk("consume shown --group billing --count 1");
+        Run asked = run("topic truncate shown");
+        asked.assertFailed(2, "permanently deletes 3 messages (", "unread: 2 by consumer group billing");
+        String time = asked.err().replaceFirst("(?s).*--before (\\S+) --yes.*", "$1");
+        await().until(() -> Instant.now().isAfter(Instant.parse(time)));
+        send("shown", 1);
+
+        assertThat(deleted("shown --before " + time)).isEqualTo(3);
+        runOk("consume shown --group billing --count 1").assertOutContains("m0");
+        runOk("audit list").assertOutContains("truncate topic");
+    }
+
+    @Test
+    void offsetMustNotBeBeyondTheEnd() throws IOException {
+        runOk("topic create offsets --queues 1");
+        send("offsets", 3);
+        run("topic truncate offsets --before 4 --yes").assertErrContains("end of queue 0 of topic offsets, which is 3");
+        run("topic truncate offsets --queue 1 --yes").assertErrContains("has queues 0 to 0");
+        run("topic truncate offsets --before 2999-01-01 --yes").assertErrContains("in the future");
+        run("topic truncate offsets --before= --yes").assertFailed(2, "use an offset, or a time");
+        run("topic truncate unknown --yes").assertErrContains("no topic unknown");
+
+        assertThat(deleted("offsets --before 1h")).isZero();
+        assertThat(deleted("offsets --queue 0 --before 2")).isEqualTo(2);
+        assertThat(deleted("offsets --before 1")).isZero();
+        assertThat(deleted("offsets")).isOne();
+    }
+
+    @Test
+    void allBrokerGroupsAreTruncated() throws IOException {
+        runOk("topic create wide --queues 2 --groups 2");
+        await().until(() -> {
+            send("wide", 1);
+            return runOk("topic list -o json").items().findParents("messages").stream()
+                    .noneMatch(row -> row.path("name").asText().equals("wide")
+                            && row.get("messages").asLong() == 0);
+        });
+        run("topic truncate wide --queue 0 --yes").assertFailed(2, "select one with --broker-group");
+
+        assertThat(deleted("wide")).isGreaterThanOrEqualTo(2);
+        assertThat(deleted("wide --broker-group g1")).isZero();
+        assertThat(deleted("wide --broker-group g2")).isZero();
+    }
+}
