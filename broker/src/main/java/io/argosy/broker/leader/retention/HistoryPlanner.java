@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongUnaryOperator;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.LongStream;
 
 /**
  * Decides how far the log is moved to history files and trimmed, and which files are rewritten. Moving costs a second write, so the
@@ -35,13 +36,25 @@ final class HistoryPlanner {
     private static final long JOB_BYTES_MAX = 256 << 20;
     static final long SMALL_FILE_BYTES = 1 << 20;
     private static final int SMALL_FILES_MAX = 32;
+    private static final long MOVED_BYTES_PER_SECOND = 48 << 20;
+    private static final double SECONDS_PER_JOB = 0.5;
 
     /**
      * The state of the log.
      *
      * @param indexToFree returns the trim index that frees a number of bytes
      */
-    record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree) {}
+    record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree) {
+
+        /** Returns the size of the entries up to the index, rounded up to a segment. */
+        long bytesUpTo(long index) {
+            long step = Math.max(segmentBytes, bytes / 64);
+            return LongStream.iterate(step, size -> size + step)
+                    .filter(size -> size >= bytes || indexToFree.applyAsLong(size) >= index)
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
 
     /** @param remainingBytes an estimate of the messages that must be moved before a trim frees space */
     record Move(long upToIndex, long remainingBytes) {}
@@ -89,12 +102,21 @@ final class HistoryPlanner {
             staying.removeIf(backlog -> oldestIndex(backlog) <= firstSegmentEnd);
         }
         long stayingEnd = lastIndexBefore(staying);
-        long remainingBytes = backlogs.stream()
-                .filter(backlog -> oldestIndex(backlog) <= firstSegmentEnd && stayingEnd > firstSegmentEnd)
+        long upToIndex = Math.min(
+                Math.max(byAge, Math.min(wanted, stayingEnd)), Math.min(check.deletableIndex(), check.appliedIndex()));
+        if (upToIndex <= log.movedIndex || wanted == 0) {
+            return new Move(upToIndex, 0);
+        }
+        long movingBytes = backlogs.stream()
+                .filter(backlog -> oldestIndex(backlog) <= upToIndex)
                 .mapToLong(TopicBacklog::retainedLogBytes)
                 .sum();
-        long upToIndex = Math.max(byAge, Math.min(wanted, stayingEnd));
-        return new Move(Math.min(upToIndex, Math.min(check.deletableIndex(), check.appliedIndex())), remainingBytes);
+        return new Move(upToIndex, Math.min(movingBytes, log.bytesUpTo(stayingEnd)));
+    }
+
+    /** Returns a cautious estimate of the time that moving takes. Each job also waits for several commits and fsyncs. */
+    static double secondsToMove(long bytes, RetentionCheck check) {
+        return (double) bytes / MOVED_BYTES_PER_SECOND + SECONDS_PER_JOB * bytes / Math.max(1, jobBytes(check));
     }
 
     private static long oldestIndex(TopicBacklog backlog) {

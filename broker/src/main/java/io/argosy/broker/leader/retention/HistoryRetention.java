@@ -161,7 +161,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 dependencies.log()::trimIndexToFree);
         HistoryPlanner.Move move = HistoryPlanner.planMove(check, logState, policy.backlogs());
         long savedBytes = state.savedMessages().totalBytes();
-        gate.setBytesToMove(Math.max(move.remainingBytes(), savedBytes));
+        gate.setMoveSeconds(HistoryPlanner.secondsToMove(
+                move.remainingBytes() + (check.indexBySize() > 0 ? savedBytes : 0), check));
         // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up before more is
         // moved.
         long upToIndex = movedIndex > queues.trimIndex() ? 0 : Math.max(move.upToIndex(), queues.trimIndex());

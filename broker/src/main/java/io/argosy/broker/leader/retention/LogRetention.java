@@ -207,6 +207,9 @@ public final class LogRetention {
         if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
             gate.setTrimBlockers(List.of());
         }
+        if (!status.isLeader()) {
+            gate.setMoveSeconds(0);
+        }
         waitingForBackup &= status.isLeader() && shortOfSpace;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
         // This log may hold messages that never reached the standby.

@@ -25,8 +25,7 @@ public final class LogSpaceGate implements WriteGate {
     /** To avoid flapping, sends resume only this far below the threshold, as a fraction of the log's capacity. */
     private static final double RESUME_SENDS_HYSTERESIS_RATIO = 0.02;
 
-    /** A cautious estimate of the bytes that jobs move in the time over which {@link SendThrottle} spreads the free space. */
-    private static final double BYTES_MOVED_PER_THROTTLE_PERIOD = 128 << 20;
+    private static final int SECONDS_TO_FILL_FREE_SPACE = 4;
 
     private final RaftNode raft;
     private final RetentionConfig config;
@@ -39,7 +38,7 @@ public final class LogSpaceGate implements WriteGate {
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
     private volatile Map<Integer, WriteBlockedTopic> topicsBlockingTrim = Map.of();
 
-    private volatile long bytesToMove;
+    private volatile double moveSeconds;
 
     /** @param trimProblem tells why a trim cannot continue, for example at a message that cannot be read */
     LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
@@ -81,19 +80,18 @@ public final class LogSpaceGate implements WriteGate {
     }
 
     /**
-     * Returns the space that is left for sends while a trim is due; otherwise empty. Sends never wait for the backup, so
-     * a trim that does is due only from the hard threshold.
+     * Returns the rate at which sends may fill the free space, so that it lasts until a trim; empty if no trim is behind. Sends never
+     * wait for the backup, so a trim that does is behind only from the hard threshold.
      */
-    OptionalLong freeBytesWhileTrimIsDue() {
+    OptionalLong allowedBytesPerSecond() {
         double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.throttleAtUsedRatio();
-        return logUsedRatio < threshold
-                ? OptionalLong.empty()
-                : OptionalLong.of((long) (bytesUntilFull / Math.max(1, bytesToMove / BYTES_MOVED_PER_THROTTLE_PERIOD)));
+        double seconds = Math.max(moveSeconds, logUsedRatio < threshold ? 0 : SECONDS_TO_FILL_FREE_SPACE);
+        return seconds == 0 ? OptionalLong.empty() : OptionalLong.of((long) (bytesUntilFull / seconds));
     }
 
-    /** Records how much must be moved before a trim frees space. The free space has to last that long. */
-    void setBytesToMove(long bytes) {
-        bytesToMove = bytes;
+    /** Records for how long messages must be moved before a trim frees space. */
+    void setMoveSeconds(double seconds) {
+        moveSeconds = seconds;
     }
 
     /**

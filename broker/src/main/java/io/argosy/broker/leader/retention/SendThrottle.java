@@ -12,20 +12,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Slows producers that would fill the log before a trim has freed space. While a trim is due, sends may use a quarter of
- * the remaining space per second. Beyond that rate their responses are delayed, which slows every producer that limits
+ * Slows producers that would fill the log before a trim has freed space. Beyond the allowed rate, their responses are delayed, which slows every producer that limits
  * its sends in flight. A topic's delay is proportional to its traffic, so quiet topics are barely affected. Thread-safe.
  */
 public final class SendThrottle {
 
-    private static final int SECONDS_TO_FILL_FREE_SPACE = 4;
-    private static final long BYTES_PER_SECOND_MIN = 4 << 20;
+    private static final long BYTES_PER_SECOND_MIN = 256 << 10;
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Well below the 3 s after which RocketMQ's clients retry a send. */
     private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private final Supplier<OptionalLong> freeLogBytes;
+    private final Supplier<OptionalLong> allowedBytesPerSecond;
     private final MonotonicScheduler timers;
 
     /** The delayed responses by topic ID, oldest first. */
@@ -42,17 +40,17 @@ public final class SendThrottle {
     private volatile boolean stopped;
     private long delayedCount;
 
-    /** @param freeLogBytes see {@link LogSpaceGate#freeBytesWhileTrimIsDue} */
-    SendThrottle(Supplier<OptionalLong> freeLogBytes, MonotonicScheduler timers) {
-        this.freeLogBytes = freeLogBytes;
+    /** @param allowedBytesPerSecond see {@link LogSpaceGate#allowedBytesPerSecond} */
+    SendThrottle(Supplier<OptionalLong> allowedBytesPerSecond, MonotonicScheduler timers) {
+        this.allowedBytesPerSecond = allowedBytesPerSecond;
         this.timers = timers;
         this.throttledUntilNanos = timers.nanoTime();
     }
 
     /** Runs the response to a stored send now, or later on the timer thread. A topic's responses keep their order. */
     void respond(int topicId, int sizeBytes, Runnable response) {
-        OptionalLong left = freeLogBytes.get();
-        long delayNanos = left.isPresent() ? delayNanos(topicId, sizeBytes, left.getAsLong()) : 0;
+        OptionalLong rate = allowedBytesPerSecond.get();
+        long delayNanos = rate.isPresent() ? delayNanos(topicId, sizeBytes, rate.getAsLong()) : 0;
         if (delayNanos <= 0 && !delayedResponses.containsKey(topicId)) {
             response.run();
             return;
@@ -91,14 +89,14 @@ public final class SendThrottle {
         }
     }
 
-    private synchronized long delayNanos(int topicId, int sizeBytes, long leftBytes) {
+    private synchronized long delayNanos(int topicId, int sizeBytes, long allowedRate) {
         long nowNanos = timers.nanoTime();
         long aheadNanos = Math.max(0, Math.min(throttledUntilNanos - nowNanos, BURST_NANOS + DELAY_NANOS_MAX));
         if (aheadNanos == 0) {
             topicBytes.clear();
             busiestTopicBytes = 0;
         }
-        long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, leftBytes / SECONDS_TO_FILL_FREE_SPACE);
+        long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, allowedRate);
         throttledUntilNanos = nowNanos + aheadNanos + TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
         long bytes = topicBytes.merge(topicId, (long) sizeBytes, Long::sum);
         busiestTopicBytes = Math.max(busiestTopicBytes, bytes);

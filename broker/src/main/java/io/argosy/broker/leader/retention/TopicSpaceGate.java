@@ -86,7 +86,7 @@ public final class TopicSpaceGate implements WriteGate {
         this.queues = state.queues();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
-        this.throttle = new SendThrottle(logSpace::freeBytesWhileTrimIsDue, timers);
+        this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, timers);
         this.leading = leading;
         queues.addAppendListener((topicId, queueId, maxOffset) -> topics.topic(topicId)
                 .filter(TopicBacklog::hasUndeletableMessages)

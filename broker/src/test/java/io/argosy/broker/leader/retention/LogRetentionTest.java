@@ -180,9 +180,9 @@ class LogRetentionTest {
         leader.machine.onApplied(retention::isCheckDueAfterApplying);
 
         publish(250);
-        assertThat(retention.gate().freeBytesWhileTrimIsDue()).isEmpty();
+        assertThat(retention.gate().allowedBytesPerSecond()).isEmpty();
         publish(50);
-        assertThat(retention.gate().freeBytesWhileTrimIsDue()).isPresent();
+        assertThat(retention.gate().allowedBytesPerSecond()).isPresent();
         assertThat(retention.gate().rejectionReason()).isEmpty();
         publish(60);
         assertThat(retention.gate().rejectionReason()).isPresent();
