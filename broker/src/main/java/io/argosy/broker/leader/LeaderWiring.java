@@ -453,7 +453,10 @@ public final class LeaderWiring {
         return lifecycle.add(
                 "history downloads",
                 new HistoryFetcher(
-                        dependencies.node, dependencies.state, dependencies.executors.newTimer("history-download")));
+                        dependencies.node,
+                        dependencies.state,
+                        dependencies.backup.config().url().map(url -> archiver::downloadHistoryFile),
+                        dependencies.executors.newTimer("history-download")));
     }
 
     /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #startSchedulers}. */

@@ -7,6 +7,7 @@ import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
@@ -14,9 +15,12 @@ import io.argosy.proto.v1.BackupInfo;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -256,6 +260,25 @@ public final class Archiver implements AutoCloseable {
     /** Returns a checker that tests the object store before the backup is enabled. */
     public StoreProbe storeProbe() {
         return new StoreProbe(dependencies);
+    }
+
+    /** Installs a history file from the store on this replica, which need not lead. The future fails with the cause. */
+    public CompletableFuture<Void> downloadHistoryFile(HistoryFileName name) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        ByteBuffer content = dependencies
+                                .environment
+                                .archive()
+                                .open()
+                                .history()
+                                .read(name.toString());
+                        dependencies.state.localHistory().directory().install(name, content);
+                    } catch (IOException e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                dependencies.environment.ioExecutor());
     }
 
     public BackupControl control() {

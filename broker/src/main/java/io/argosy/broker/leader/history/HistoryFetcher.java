@@ -20,13 +20,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads the history files that this replica lacks or has found corrupt, one at a time, from any other member. Staged files come
- * first, because a job waits for them. All work runs on one thread that may block on the disk.
+ * Downloads the history files that this replica lacks or has found corrupt, one at a time, from any other member or else from
+ * the backup. Staged files come first, because a job waits for them. All work runs on one thread that may block on the disk.
  */
 public final class HistoryFetcher implements AutoCloseable {
 
@@ -36,7 +37,14 @@ public final class HistoryFetcher implements AutoCloseable {
     private static final long RETRY_MILLIS_MIN = 10;
     private static final long RETRY_MILLIS_MAX = 5000;
 
+    /** Installs a live file in the directory, on another thread. */
+    @FunctionalInterface
+    public interface BackupSource {
+        CompletableFuture<Void> download(HistoryFileName name);
+    }
+
     private final RaftNode raft;
+    private final Optional<BackupSource> backup;
     private final LocalHistory local;
     private final HistoryDirectory directory;
     private final ScheduledTaskThread thread;
@@ -51,8 +59,10 @@ public final class HistoryFetcher implements AutoCloseable {
     private String lastProblem = "";
 
     /** Starts the downloads. Call it once the Raft node runs. */
-    public HistoryFetcher(RaftNode raft, ReplicatedState state, ScheduledTaskThread thread) {
+    public HistoryFetcher(
+            RaftNode raft, ReplicatedState state, Optional<BackupSource> backup, ScheduledTaskThread thread) {
         this.raft = raft;
+        this.backup = backup;
         this.local = state.localHistory();
         this.directory = local.directory();
         this.thread = thread;
@@ -133,6 +143,13 @@ public final class HistoryFetcher implements AutoCloseable {
         private void tryNextSource() {
             if (sources.hasNext()) {
                 request(sources.next(), null);
+            } else if (backup.isPresent() && file.state() == State.LIVE) {
+                var unused = backup.get()
+                        .download(file.name())
+                        .whenComplete((done, failure) -> thread.execute(() -> {
+                            problem = failure == null ? problem : problem + "; the backup: " + failure.getMessage();
+                            finish(failure == null);
+                        }));
             } else {
                 finish(false);
             }

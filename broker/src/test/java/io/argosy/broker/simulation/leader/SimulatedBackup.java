@@ -21,6 +21,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
+import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.raft.LogEntry;
 import java.io.IOException;
@@ -161,6 +162,7 @@ final class SimulatedBackup implements AutoCloseable {
             for (Timeline timeline : observedArchive.timelines()) {
                 checkEntries(timeline);
                 checkRestoreWindow(timeline.head());
+                checkHistoryFiles(timeline.head());
             }
         } catch (IOException e) {
             checker().onJournalUnreadable(e.toString());
@@ -208,6 +210,25 @@ final class SimulatedBackup implements AutoCloseable {
         return entry.term() == committed.term()
                 && entry.type() == committed.type().code()
                 && entry.payload().equals(committed.payload());
+    }
+
+    /** Checks that a restore to the end of the current timeline finds the files that are still live. */
+    private void checkHistoryFiles(JournalHead head) throws IOException {
+        long lastIndex = head.lastPosition().index();
+        if (timeline().equals(Optional.of(head.timeline())) && head.isRestorable(lastIndex)) {
+            for (HistoryFile file : simulation
+                    .leader()
+                    .orElseThrow()
+                    .state()
+                    .history()
+                    .manifest()
+                    .filesIn(HistoryFile.State.LIVE)) {
+                if (file.commitIndex() <= lastIndex
+                        && !observedArchive.history().contains(file.name().toString())) {
+                    checker().onJournalUnreadable("history file " + file.name() + " is missing");
+                }
+            }
+        }
     }
 
     private void checkRestoreWindow(JournalHead head) {
