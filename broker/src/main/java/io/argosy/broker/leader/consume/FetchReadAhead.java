@@ -217,20 +217,19 @@ final class FetchReadAhead {
                 return true;
             }
             BatchLoader.Read read = reader.read(next.topicId(), next.queueId(), ranges, next.bytesMax());
-            Optional<QueueBatches> batches = next.load(ranges, read).filter(found -> found.sizeBytes() > 0);
-            Optional<CopiedBatches> copy = batches.flatMap(found -> sink.copy(found.batches(), found.sizeBytes()));
-            if (copy.isEmpty()) {
+            QueueBatches batches = next.load(ranges, read).orElse(null);
+            CopiedBatches copy = batches == null || batches.sizeBytes() == 0
+                    ? null
+                    : sink.copy(batches.batches(), batches.sizeBytes()).orElse(null);
+            if (batches == null || copy == null) {
                 return false;
             }
-            read.recordSent(batches.get().endOffset() - next.offset());
-            remainingBytes -= batches.get().sizeBytes();
-            boolean kept = tryKeep(
-                    startGeneration,
-                    next,
-                    new Loaded(
-                            copy.get(), batches.get().sizeBytes(), batches.get().endOffset()));
-            if (!kept) {
-                copy.get().release();
+            boolean kept = tryKeep(startGeneration, next, new Loaded(copy, batches.sizeBytes(), batches.endOffset()));
+            if (kept) {
+                read.recordSent(batches.endOffset() - next.offset());
+                remainingBytes -= batches.sizeBytes();
+            } else {
+                copy.release();
             }
             return kept;
         }

@@ -13,6 +13,7 @@ import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.access.Quota;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -167,14 +168,20 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
 
         @Override
         public Optional<RecordReader.CopiedBatches> copy(List<FetchedRecordBatch> batches, int sizeBytes) {
-            ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
+            if (!budget.tryReserve(sizeBytes)) {
+                return Optional.empty();
+            }
+            ByteBuf buffer = null;
+            Copy copy = null;
             try {
-                long count = write(batches, Long.MAX_VALUE, buffer);
-                return budget.tryReserve(sizeBytes)
-                        ? Optional.of(new Copy(buffer.retain(), count, budget))
-                        : Optional.empty();
+                buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
+                copy = new Copy(buffer, write(batches, Long.MAX_VALUE, buffer), budget);
+                return Optional.of(copy);
             } finally {
-                buffer.release();
+                if (copy == null) {
+                    ReferenceCountUtil.release(buffer);
+                    budget.release(sizeBytes);
+                }
             }
         }
 

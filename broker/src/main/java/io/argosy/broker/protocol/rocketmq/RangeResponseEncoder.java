@@ -3,8 +3,8 @@ package io.argosy.broker.protocol.rocketmq;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import com.google.protobuf.WireFormat;
 import io.argosy.broker.api.Delivery;
+import io.argosy.broker.state.message.ProtoFieldWriter;
 import io.argosy.broker.state.queue.StoredMessages;
 import io.argosy.proto.v1.LeasedRun;
 import io.argosy.proto.v1.RangeReceiveResponse;
@@ -68,12 +68,10 @@ final class RangeResponseEncoder {
     }
 
     private static ByteString field(int number, ByteString value) {
-        byte[] prefix = new byte
-                [CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt32SizeNoTag(value.size())];
+        byte[] prefix = new byte[ProtoFieldWriter.encodedFieldSize(number, value.size()) - value.size()];
         CodedOutputStream out = CodedOutputStream.newInstance(prefix);
         try {
-            out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            out.writeUInt32NoTag(value.size());
+            ProtoFieldWriter.writeHeader(out, number, value.size());
         } catch (IOException e) {
             throw new IllegalStateException("writing to memory failed", e);
         }

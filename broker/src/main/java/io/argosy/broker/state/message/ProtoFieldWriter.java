@@ -5,19 +5,19 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /** Writes length-delimited protobuf fields without building message objects. */
-final class ProtoFieldWriter {
+public final class ProtoFieldWriter {
 
     private ProtoFieldWriter() {}
 
     /** Returns the size of a field with this much content, including its tag and length. */
-    static int encodedFieldSize(int number, int contentBytes) {
+    public static int encodedFieldSize(int number, int contentBytes) {
         return CodedOutputStream.computeTagSize(number)
                 + CodedOutputStream.computeUInt32SizeNoTag(contentBytes)
                 + contentBytes;
     }
 
     /** Writes the tag and length of a field. The caller writes the content. */
-    static void writeHeader(CodedOutputStream out, int number, int contentBytes) throws IOException {
+    public static void writeHeader(CodedOutputStream out, int number, int contentBytes) throws IOException {
         out.writeTag(number, ProtobufFieldCursor.LENGTH_DELIMITED);
         out.writeUInt32NoTag(contentBytes);
     }
