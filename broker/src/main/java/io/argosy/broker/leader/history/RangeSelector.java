@@ -8,8 +8,12 @@ import io.argosy.broker.state.queue.TopicIndexScanner;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * Lists the input of a job by topic, queue and offset. It omits only messages below an applied start offset, so a setting that
@@ -31,6 +35,14 @@ public final class RangeSelector {
     /** The number of log entries that the next job tries. It follows the previous job, so that few ranges are listed in vain. */
     private long entriesPerJob = Integer.MAX_VALUE;
 
+    /**
+     * By topic ID and queue ID, the first offset after {@link #cachedMovedIndex} plus one, or 0 if it is unknown. Looking it up for
+     * every queue would take longer than moving the messages.
+     */
+    private Map<Integer, long[]> unmovedOffsets = Map.of();
+
+    private long cachedMovedIndex;
+
     public RangeSelector(QueueIndex queues) {
         this.queues = queues;
     }
@@ -43,24 +55,36 @@ public final class RangeSelector {
     public Selection fromLog(List<TopicView> topics, long wantedIndex, long bytesMax) {
         long movedIndex = queues.movedIndex();
         var prefix = new LogPrefix(Math.min(wantedIndex, movedIndex + entriesPerJob), bytesMax);
+        Map<Integer, long[]> known = cachedMovedIndex == movedIndex ? unmovedOffsets : Map.of();
+        Map<Integer, long[]> offsets = new HashMap<>();
         for (TopicView topic : topics) {
             int topicId = topic.topicId();
+            long[] unmoved = Arrays.copyOf(known.getOrDefault(topicId, new long[0]), topic.queueCount());
+            offsets.put(topicId, unmoved);
             TopicIndexScanner scanner = queues.scanner(topicId);
             for (int id = 0; id < topic.queueCount(); id++) {
                 int queueId = id;
-                MessagePosition first =
-                        queues.firstMessageAtOrAfter(topicId, queueId, 0).orElse(null);
-                if (first == null || first.logIndex() <= prefix.upToIndex) {
-                    long movedEnd = first != null && first.logIndex() <= movedIndex
-                            ? queues.history().endOffset(topicId, queueId)
+                if (unmoved[queueId] == 0) {
+                    MessagePosition first =
+                            queues.firstMessageAtOrAfter(topicId, queueId, 0).orElse(null);
+                    if (first != null && first.logIndex() > prefix.upToIndex) {
+                        continue;
+                    }
+                    unmoved[queueId] = first != null && first.logIndex() <= movedIndex
+                            ? queues.history().endOffset(topicId, queueId) + 1
                             : 0;
-                    scanner.visitRanges(
-                            queueId,
-                            Math.max(movedEnd, queues.minOffset(topicId, queueId)),
-                            range -> prefix.add(new SelectedRange(topic, queueId, range)));
                 }
+                scanner.visitRanges(
+                        queueId,
+                        Math.max(unmoved[queueId] - 1, queues.minOffset(topicId, queueId)),
+                        range -> prefix.add(new SelectedRange(topic, queueId, range)));
             }
         }
+        prefix.ranges.forEach(
+                each -> Objects.requireNonNull(offsets.get(each.topic().topicId()))[each.queueId()] =
+                        each.range().endOffset() + 1);
+        unmovedOffsets = offsets;
+        cachedMovedIndex = prefix.upToIndex;
         long fitting = (long) ((prefix.upToIndex - movedIndex) * 0.9 / Math.max(prefix.fullness(), 1e-6));
         entriesPerJob =
                 prefix.upToIndex == wantedIndex ? Integer.MAX_VALUE : Math.max(1, Math.min(Integer.MAX_VALUE, fitting));

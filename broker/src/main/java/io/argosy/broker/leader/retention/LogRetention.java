@@ -384,7 +384,9 @@ public final class LogRetention {
             return;
         }
         nextAgeCheckMillis = check.expiryIsDue() ? 0 : nextAgeCheckMillis;
-        if (failure instanceof JobSteps.InterruptedJobException || failure instanceof StoreClosedException) {
+        if (failure instanceof JobSteps.InterruptedJobException
+                || failure instanceof StoreClosedException
+                || Thread.currentThread().isInterrupted()) {
             log.debug("retention continues at the next check reason={}", failure.getMessage());
         } else if (!runFailure.equals(Optional.of(failure.toString()))) {
             runFailure = Optional.of(failure.toString());

@@ -2,6 +2,8 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.topic.TopicView;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -38,7 +40,8 @@ public record TopicBacklog(
     public static final long NOTHING_UNREAD = Long.MAX_VALUE;
 
     public TopicBacklog {
-        firstUnreadOffsets = Map.copyOf(firstUnreadOffsets);
+        firstUnreadOffsets = Collections.unmodifiableMap(
+                new HashMap<>(firstUnreadOffsets)); // Map.copyOf is slow with consecutive keys.
     }
 
     /** Returns whether the topic's settings keep a lack of space from deleting some of its messages. */
