@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the reserve pool, on dedicated clusters.
+# Measures what keeping messages beyond the log costs, on dedicated clusters.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/bench-common.sh"
@@ -9,22 +9,24 @@ usage() {
 Usage: scripts/bench-reserve.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR] [--base-port PORT]
 
 Measures what it costs to protect quiet topics from a busy one, and prints every round and the medians. Each part takes up to
-five minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+five minutes on two idle cores. The script needs 30 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
-                       latency     p99 of sends while the reserve pool is empty, filling and full
-                       memory      the broker's memory with a full pool of 100 MiB and of 1 GiB
+                       latency     p99 of sends before, while and after a quiet topic is moved to history files
+                       memory      the broker's memory with about 100 MiB and 1 GiB of moved messages
+                       history     the speed of moving; heap, failover, start-up and catch-up with 0.5 and 5 GiB
+                       queues      the speed of moving a topic with 50,000 queues
   --rate MB          latency: the load in MB/s (default 40)
   --rounds N         latency: the number of rounds (default 4)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-reserve)
   --base-port PORT   first of the 40 ports that the servers use (default 24800)
 
-Exit codes: 1 if a send failed, the leader changed or the quiet topic was not saved, 2 for an invalid option.
+Exit codes: 1 if a send failed, the leader changed or the quiet topic was not moved, 2 for an invalid option.
 EOF
 }
 
-dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory options=()
+dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory,history,queues options=()
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
@@ -38,8 +40,8 @@ while [ $# -gt 0 ]; do
 done
 for part in ${parts//,/ }; do
   case $part in
-    latency | memory) ;;
-    *) reject "--parts takes latency and memory, not '$part'" ;;
+    latency | memory | history | queues) ;;
+    *) reject "--parts takes latency, memory, history and queues, not '$part'" ;;
   esac
 done
 require_own_directory "$dir"

@@ -11,12 +11,14 @@ import picocli.CommandLine.Option;
  * The {@code reserve} command. It is called by scripts/bench-reserve.sh, which documents and validates the options. The
  * working directory must be the root of a checkout. The {@code argosy} command-line tool does not offer this command.
  */
-@Command(name = "reserve", description = "Measures the reserve pool.")
+@Command(name = "reserve", description = "Measures what keeping messages beyond the log costs.")
 final class ReserveBenchmarkCommand implements Callable<Integer> {
 
     enum Part {
         LATENCY,
-        MEMORY
+        MEMORY,
+        HISTORY,
+        QUEUES
     }
 
     @Mixin
@@ -29,11 +31,14 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         ReservePoolBenchmark pool =
                 new ReservePoolBenchmark(options.directory(), options.basePort(), options.scaleFactor());
+        var history = new HistoryBenchmark(options.directory(), options.basePort(), options.scaleFactor());
         for (Part part : parts) {
             System.out.println("==> " + part.name().toLowerCase(Locale.ROOT));
             switch (part) {
                 case LATENCY -> pool.measureLatency(options.megabytesPerSecondOr(40), options.roundsOr(4));
                 case MEMORY -> pool.measureMemory();
+                case HISTORY -> history.measureGrowth();
+                case QUEUES -> history.measureManyQueues();
             }
         }
         return 0;
