@@ -3,6 +3,7 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -102,7 +103,12 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         void run() {
             while (!result.isDone()) {
                 while (candidates.isEmpty() && scannedOffset < limit && scannedOffset - start < SCAN_MESSAGES_MAX) {
-                    findCandidates();
+                    try {
+                        findCandidates();
+                    } catch (CorruptEntryException e) {
+                        stop(scannedOffset, e);
+                        return;
+                    }
                 }
                 if (candidates.isEmpty()) {
                     result.complete(new ScanResult(scannedOffset, matches));

@@ -50,7 +50,8 @@ public interface QueueMessageSource extends QueueOffsetRanges {
 
     /**
      * Returns when the time to live of each of {@code count} messages ends. A message that has none, or does not exist,
-     * has {@link ConsecutiveMessageRange#NO_DEADLINE}. Reads only the queue index.
+     * has {@link ConsecutiveMessageRange#NO_DEADLINE}. Reads only the queue index. The result ends before an
+     * unreadable history file.
      */
     long[] deadlines(int topicId, int queueId, long offset, int count);
 
@@ -91,12 +92,17 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             public long[] deadlines(int topicId, int queueId, long offset, int count) {
                 long[] deadlines = new long[count];
                 Arrays.fill(deadlines, ConsecutiveMessageRange.NO_DEADLINE);
-                for (ConsecutiveMessageRange range : index.locate(topicId, queueId, offset, count)) {
+                long existingEnd = Math.min(offset + count, index.maxOffset(topicId, queueId));
+                List<ConsecutiveMessageRange> ranges = index.locate(topicId, queueId, offset, count);
+                for (ConsecutiveMessageRange range : ranges) {
                     for (long at = range.baseOffset(); at < Math.min(range.endOffset(), offset + count); at++) {
                         deadlines[(int) (at - offset)] = range.deadlineMillis((int) (at - range.baseOffset()));
                     }
                 }
-                return deadlines;
+                long end = ranges.isEmpty()
+                        ? existingEnd
+                        : ranges.get(ranges.size() - 1).endOffset();
+                return end < existingEnd ? Arrays.copyOf(deadlines, (int) (end - offset)) : deadlines;
             }
 
             private long visit(List<ConsecutiveMessageRange> ranges, long offset, boolean tags, HashVisitor visitor) {

@@ -13,6 +13,8 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
@@ -36,7 +38,11 @@ public record MessageHistoryExplainer(
 
     public MessageHistory history(MessageHistory.Query query) {
         MessageEventCollector story = new MessageEventCollector(messages);
-        story.collect(query);
+        try {
+            story.collect(query);
+        } catch (CorruptEntryException e) {
+            throw new NotCommittedException(String.valueOf(e.getMessage())); // The caller tries another replica.
+        }
         String group = query.group();
         List<Event> events = story.events().stream()
                 .filter(event -> group.isEmpty()

@@ -388,8 +388,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the locations in the log of up to {@code messagesMax} consecutive messages from the offset on. An offset
      * below {@link #minOffset} is raised to it. The result is empty at or after {@link #maxOffset}.
      *
-     * @throws CorruptEntryException if this replica has no intact copy of a history file. Methods that search for an offset
-     *     can fail in the same way
+     * @throws CorruptEntryException if this replica has no intact copy of the history file with the first message. A later
+     *     such file ends the result. Methods that search for an offset can fail in the same way
      */
     public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax) {
         return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
@@ -411,7 +411,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return ranges.size() < rangesMax
                     && range.cumulativeBytesAtEnd() - ranges.get(0).cumulativeBytesAtStart() < bytesMax;
         });
-        reader.visitRows(topicId, queueId, visitor);
+        try {
+            reader.visitRows(topicId, queueId, visitor);
+        } catch (CorruptEntryException e) {
+            if (ranges.isEmpty()) {
+                throw e;
+            }
+            return ranges; // The next call begins at the unreadable file, and fails.
+        }
         if (visitor.isDone()) {
             return ranges;
         }
@@ -894,7 +901,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         pendingWrites.clear();
         dirtyQueueCount = 0;
         trimPointChanged = false;
-        cleaner.scheduleCleanup();
+        cleaner.restart();
         logBytes.reload(source);
         savedMessages.reload();
         startOffsets.reload(source);

@@ -60,6 +60,11 @@ final class QueueIndexCleaner {
         resumeKey = resumeKey.or(() -> Optional.of(FIRST_KEY));
     }
 
+    /** Begins a pass over another store. Resuming within a queue would leave a gap, which hides the rows in history files. */
+    void restart() {
+        resumeKey = Optional.of(FIRST_KEY);
+    }
+
     /**
      * Deletes the next few obsolete index keys, by adding the deletions to the write batch. Does nothing unless a
      * cleanup pass over all queues is in progress.
