@@ -259,7 +259,12 @@ public final class HistoryDirectory {
             }
             file.force();
             disk.rename(draftPath, path.resolve(name.toString()));
-            disk.syncDirectory(path);
+            try {
+                disk.syncDirectory(path);
+            } catch (IOException e) {
+                delete(name); // Nothing would delete a file that is not listed.
+                throw e;
+            }
             add(name);
         }
 

@@ -53,6 +53,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private final Map<Long, Long> unshrinkableFiles = new HashMap<>();
 
     private boolean changed;
+    private boolean lastMoveFailed;
 
     HistoryRetention(LogRetention.Dependencies dependencies, LogSpaceGate gate) {
         this.dependencies = dependencies;
@@ -171,7 +172,19 @@ final class HistoryRetention implements RetentionCheck.Handler {
         }
         RangeSelector.Selection selection =
                 selector.fromLog(state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check));
-        return job.run(selection.ranges(), selection.upToIndex(), List.of()).thenRun(() -> changed = true);
+        // The entries before the first retained message can be trimmed even if the disk is too full for a file.
+        long unneededIndex = selection.ranges().stream()
+                .mapToLong(selected -> selected.range().logIndex() - 1)
+                .min()
+                .orElse(movedIndex);
+        CompletableFuture<Void> moved = lastMoveFailed && unneededIndex > movedIndex
+                ? job.run(List.of(), unneededIndex, List.of())
+                : job.run(selection.ranges(), selection.upToIndex(), List.of());
+        lastMoveFailed = true;
+        return moved.thenRun(() -> {
+            lastMoveFailed = false;
+            changed = true;
+        });
     }
 
     private CompletableFuture<Void> releaseSavedMessages() {
@@ -236,6 +249,17 @@ final class HistoryRetention implements RetentionCheck.Handler {
             files.forEach(file -> unshrinkableFiles.put(file.id(), candidates.getOrDefault(file, 0L)));
             return CompletableFuture.completedFuture(null);
         }
-        return job.run(selection.ranges(), manifest.movedIndex(), files).thenCompose(done -> dropUnneededFiles());
+        return job.run(selection.ranges(), manifest.movedIndex(), files).thenCompose(done -> {
+            var written = state.history()
+                    .manifest()
+                    .files()
+                    .tailMap(manifest.lastCommandIndex(), false)
+                    .values();
+            if (!selection.omitsMessages() && written.size() >= files.size()) {
+                written.forEach(file ->
+                        unshrinkableFiles.put(file.id(), queues.historyUsage().retainedBytes(file)));
+            }
+            return dropUnneededFiles();
+        });
     }
 }
