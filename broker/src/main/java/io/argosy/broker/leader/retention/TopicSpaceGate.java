@@ -66,6 +66,7 @@ public final class TopicSpaceGate implements WriteGate {
     private final Set<Integer> topicsGrownSinceShareUpdate = new HashSet<>();
     private long bytesSinceShareUpdate;
     private long appliedTerm;
+    private long seenSettingsChanges;
 
     // Used only by the thread that calls check.
     private Set<String> loggedTopics = Set.of();
@@ -147,6 +148,11 @@ public final class TopicSpaceGate implements WriteGate {
      * learns from the same entries that it can serve sends.
      */
     public void onApplied(List<LogEntry> entries) {
+        long settingsChanges = topics.settingsChangeCount();
+        if (settingsChanges != seenSettingsChanges) {
+            seenSettingsChanges = settingsChanges;
+            updateLimits(); // A changed reserve applies to the next send.
+        }
         long term = entries.get(entries.size() - 1).term();
         if (term != appliedTerm) {
             appliedTerm = term;
