@@ -51,7 +51,6 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
-import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FaultyDisk;
 import io.argosy.wire.access.AuthenticationResult;
 import java.io.IOException;
@@ -73,7 +72,10 @@ public final class LeaderFixture {
 
     public static final String CLIENT = "client-1";
 
+    public static final Path HISTORY_PATH = Path.of("/data", HistoryDirectory.NAME);
+
     public final StateStore store;
+    public final FaultyDisk disk;
     public final ReplicatedState state;
     public final FeatureLevel features;
     public final TopicTable topics;
@@ -112,7 +114,8 @@ public final class LeaderFixture {
     }
 
     /** A process that also finds the history files on this disk. */
-    public LeaderFixture(StateStore store, List<LogEntry> log, Disk disk) {
+    public LeaderFixture(StateStore store, List<LogEntry> log, FaultyDisk disk) {
+        this.disk = disk;
         this.store = store;
         try {
             state = ReplicatedState.of(store, HistoryDirectory.open(disk, Path.of("/data")));
@@ -136,18 +139,27 @@ public final class LeaderFixture {
 
     /** Creates the retention of a log with a fixed capacity, for which no consumer group has expired. */
     public LogRetention retention(long logBytesMax, int segmentBytes, PreTrimHook beforeTrim) {
-        LogCapacity capacity = LogCapacity.fixed(logBytesMax);
+        return retention(LogCapacity.fixed(logBytesMax), segmentBytes, group -> false, beforeTrim, clock);
+    }
+
+    public LogRetention retention(
+            LogCapacity capacity,
+            int segmentBytes,
+            Predicate<String> expired,
+            PreTrimHook beforeTrim,
+            InstantSource time) {
+        raft.becomeOnlyVoter();
         var dependencies = new LogRetention.Dependencies(
                 raft,
                 messageLog,
                 state,
                 proposer,
-                spaceMonitor(capacity, group -> false),
+                spaceMonitor(capacity, expired),
                 beforeTrim,
                 preTrimCopier(),
                 new CallingThread(),
                 RetentionConfig.of(capacity, segmentBytes),
-                clock);
+                time);
         return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }
 
@@ -266,8 +278,12 @@ public final class LeaderFixture {
 
     /** Everything that can be read from the queue. */
     public List<StoredMessage> messages(int topicId, int queueId) {
+        return read(topicId, queueId, 0, Integer.MAX_VALUE);
+    }
+
+    public List<StoredMessage> read(int topicId, int queueId, long offset, int messagesMax) {
         QueueReader reader = new QueueReader(messageLog, topics, state.queues());
-        return reader.read(topicId, queueId, queues.locate(topicId, queueId, 0, Integer.MAX_VALUE), Long.MAX_VALUE)
+        return reader.read(topicId, queueId, queues.locate(topicId, queueId, offset, messagesMax), Long.MAX_VALUE)
                 .join();
     }
 

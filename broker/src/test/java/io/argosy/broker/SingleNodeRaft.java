@@ -4,6 +4,7 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
@@ -173,6 +174,11 @@ public final class SingleNodeRaft implements RaftNode {
         pauseCommits();
         pendingProposals.add(new PendingProposal(payload, LogEntry.crcOf(payload), result -> {}));
         lastInheritedLogIndex = lastIndex() + pendingProposals.size();
+    }
+
+    /** Sets the membership that a history job needs. */
+    public void becomeOnlyVoter() {
+        setMembers(new Membership(GROUP_UUID, List.of(new RaftMember(SELF, STORE_UUID))));
     }
 
     /** Others belong to the group as well, and do nothing. */

@@ -6,15 +6,15 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.argosy.broker.CallingThread;
+import io.argosy.broker.BrokerFixtures;
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
-import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.retention.legacy.SavingRetention;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -25,7 +25,10 @@ import io.argosy.proto.v2.Message;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Failed messages that retention is about to delete, by size or by age. */
@@ -37,18 +40,12 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     private LogRetention retention = retention();
 
     private LogRetention retention() {
-        var dependencies = new LogRetention.Dependencies(
-                leader.raft,
-                leader.messageLog,
-                leader.state,
-                leader.proposer,
-                leader.spaceMonitor(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
+        return leader.retention(
+                LogCapacity.fixed(LOG_BYTES_MAX),
+                10 * FILLER_BYTES,
+                group -> false,
                 consumeService::deadLetterExpiringMessages,
-                leader.preTrimCopier(),
-                new CallingThread(),
-                RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
-        return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }
 
     /** Until the log is to be trimmed. */
@@ -106,9 +103,29 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .satisfies(queue -> assertThat(queue.deletedUnreadCount()).isEqualTo(5));
     }
 
-    @Test
-    void unackedMessagesOfAProtectedTopicSurviveRetentionAndAreRedelivered() {
-        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedMessageIsDeadLetteredBeforeItsStartOffsetPassesIt(boolean moved) {
+        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.HISTORY_FILES.level()));
+        publish(3);
+        acknowledge(receive(false).messages().get(1));
+        advanceTime(11);
+        if (moved) {
+            TrimFixture.moveAndTrimWholeLog(leader);
+        }
+        var settings = BrokerFixtures.retentionSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
+        leader.commit(new ConfigureTopic(loop.millis(), "orders", settings));
+
+        runRetention();
+
+        assertThat(minOffset()).isEqualTo(3);
+        assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20, 21})
+    void unackedMessagesOfAProtectedTopicSurviveRetentionAndAreRedelivered(int level) {
+        leader.commit(new RaiseFeatureLevel(loop.millis(), level));
         publish(10);
         assertThat(receive(false).messages()).hasSize(10);
         advanceTime(11);

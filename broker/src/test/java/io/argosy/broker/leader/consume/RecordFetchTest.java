@@ -4,10 +4,13 @@ import static io.argosy.broker.leader.consume.RecordReadFixture.queueAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecordReader.QueueRead;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.raft.RaftNode.NotLeaderException;
 import io.argosy.raft.ReplicaId;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -134,6 +137,59 @@ class RecordFetchTest {
         broker.publish(batch("d"), 0);
 
         assertThat(broker.fetch(queueAt(0, 1), queueAt(1, 0)).outcome()).isEqualTo("0a 1b 2c 3d|OFFSET_NOT_FOUND");
+    }
+
+    @Test
+    void fetchContinuesFromFileToFileAndIntoTheLog() {
+        broker.publish(batch("a", "b"), 1, 0);
+        TrimFixture.moveAndTrimWholeLog(broker.leader);
+        broker.publishMessages("c");
+        TrimFixture.moveAndTrimWholeLog(broker.leader);
+        broker.publish(batch("d"), 0);
+
+        assertThat(broker.fetch(queueAt(0, 1), queueAt(1, 0)).outcome()).isEqualTo("0a 1b 2c 3d|0a 1b");
+        TrimFixture.rewriteAllFiles(broker.leader);
+        assertThat(IntStream.range(0, 4)
+                        .mapToObj(offset -> broker.fetch(queueAt(0, offset, 1)).outcome()))
+                .containsExactly("0a 1b", "0a 1b", "2c", "3d");
+    }
+
+    @Test
+    void moveDuringAFetchIsNotOutOfRange() {
+        broker.publish(batch("a"), 0);
+        broker.leader.raft.setCacheEnabled(false);
+        broker.diskStalled = true;
+        var fetch = broker.fetch(queueAt(0, 0));
+
+        TrimFixture.moveAndTrimWholeLog(broker.leader);
+        broker.diskStalled = false;
+
+        assertThat(fetch.outcome()).isEqualTo("0a");
+    }
+
+    @Test
+    void startOffsetInsideAMovedBatchRejectsOnlyLowerOffsets() {
+        broker.publish(batch("a", "b", "c"), 0);
+        broker.leader.commit(
+                new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(RecordReadFixture.TOPIC_ID, 0, 1))));
+        TrimFixture.moveAndTrimWholeLog(broker.leader);
+
+        assertThat(broker.fetch(queueAt(0, 0)).outcome()).isEqualTo("OFFSET_NOT_FOUND");
+        assertThat(broker.fetch(queueAt(0, 1)).outcome()).isEqualTo("0a 1b 2c");
+    }
+
+    @Test
+    void missingFileFailsOnlyItsOffsetsAndIsNotOutOfRange() throws IOException {
+        for (String value : List.of("a", "b", "c")) {
+            broker.publish(batch(value), 0);
+            TrimFixture.moveAndTrimWholeLog(broker.leader);
+        }
+        var directory = broker.leader.state.localHistory().directory();
+        directory.delete(directory.names().get(1));
+
+        assertThat(IntStream.range(0, 3)
+                        .mapToObj(offset -> broker.fetch(queueAt(0, offset)).outcome()))
+                .containsExactly("0a", "HA_NOT_AVAILABLE", "2c");
     }
 
     @Test

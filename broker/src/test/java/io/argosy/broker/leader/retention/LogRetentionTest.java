@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.CallingThread;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
-import io.argosy.broker.leader.retention.legacy.SavingRetention;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
@@ -47,6 +45,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LogRetentionTest {
 
@@ -65,18 +65,12 @@ class LogRetentionTest {
     }
 
     private LogRetention retention(LogCapacity capacity) {
-        var dependencies = new LogRetention.Dependencies(
-                leader.raft,
-                leader.messageLog,
-                leader.state,
-                leader.proposer,
-                leader.spaceMonitor(capacity, expiredGroups::contains),
+        return leader.retention(
+                capacity,
+                10 * MESSAGE_BYTES,
+                expiredGroups::contains,
                 (deleted, full, then) -> then.run(),
-                leader.preTrimCopier(),
-                new CallingThread(),
-                RetentionConfig.of(capacity, 10 * MESSAGE_BYTES),
                 leader.clock);
-        return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }
 
     private void publish(int messages) {
@@ -385,7 +379,7 @@ class LogRetentionTest {
         assertThat(leader.raft.entries())
                 .filteredOn(entry -> leader.machine.isCommandRequiredForLogTrim(entry.payload()))
                 .extracting(entry -> entry.index() - last)
-                .containsExactly(1L, 2L);
+                .containsExactly(1L, 2L, 3L);
         assertThat(leader.queues.trimIndex()).isEqualTo(last);
     }
 
@@ -727,24 +721,23 @@ class LogRetentionTest {
     }
 
     /** An offset reset, a new consumer group or a change to {@code refuse} leaves such a backlog. */
-    @Test
-    void oversizedBacklogSurvivesTrimsIfTheDiskHasSpace() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+    @ParameterizedTest
+    @ValueSource(ints = {20, 21})
+    void oversizedBacklogSurvivesTrims(int level) {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), level));
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
-        LogRetention retention =
-                retention(new LogSizeLimit(400 * MESSAGE_BYTES, LogCapacity.fixed(1200 * MESSAGE_BYTES)));
-        publish(1, 250, MESSAGE_BYTES);
+        LogRetention retention = retention(400 * MESSAGE_BYTES);
+        publish(1, 230, MESSAGE_BYTES);
         leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 0));
 
         for (int i = 0; i < 400; i++) {
             publish(2, 1, MESSAGE_BYTES);
-            retention.check();
-            retention.check();
+            TrimFixture.checkAsTheBrokerDoes(retention);
             assertThat(retention.gate().rejectionReason()).isEmpty();
         }
 
-        assertThat(leader.queues.firstOffsetInLog(1, 0)).isEqualTo(250);
+        assertThat(leader.queues.firstOffsetInLog(1, 0)).isEqualTo(230);
         assertThat(leader.queues.minOffset(1, 0)).isZero();
     }
 }

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Saving unread messages before a trim, reading them, and releasing them. */
+/** Saving unread messages before a trim, reading them, and releasing them, below feature level 21. */
 class SavedMessagesTest {
 
     private static final int QUIET_TOPIC = 1;
@@ -71,7 +71,7 @@ class SavedMessagesTest {
 
     @BeforeEach
     void createTopics() {
-        leader.commit(new RaiseFeatureLevel(now(), Feature.LEVEL_SUPPORTED));
+        leader.commit(new RaiseFeatureLevel(now(), Feature.HISTORY_FILES.level() - 1));
         leader.commit(new CreateTopic(now(), "quiet", QUEUES, RETENTION));
         leader.commit(new CreateTopic(now(), "flood", 1, RETENTION));
     }
@@ -435,7 +435,7 @@ class SavedMessagesTest {
 
         assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
         assertThat(retention.gate().rejectionReason().orElseThrow())
-                .contains("unreadable log entry")
+                .contains("cannot be moved or copied")
                 .doesNotContain("quiet");
         PreTrimCopier copier = leader.preTrimCopier();
         copier.copy(index, TrimFixture.unread(leader, TrimFixture.backlogs(leader), index), 1 << 20, upToIndex -> {});

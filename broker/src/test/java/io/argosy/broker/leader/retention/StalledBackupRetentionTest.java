@@ -9,16 +9,15 @@ import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retention with a reserve pool, while the backup uploads nothing and therefore postpones every trim. */
+/** Retention while the backup uploads nothing and therefore postpones every trim. */
 final class StalledBackupRetentionTest {
 
     private static final int LOG_BYTES_MAX = 1_000_000;
@@ -28,9 +27,8 @@ final class StalledBackupRetentionTest {
     private final LogRetention retention =
             leader.retention(LOG_BYTES_MAX, 2 * ONE_PERCENT_OF_LOG_BYTES, (deleted, full, then) -> then.run());
 
-    @BeforeEach
-    void createTopicsAndEnableTheBackup() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+    private void createTopicsAndEnableTheBackup(int level) {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), level));
         leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         ReservedTopics.create(leader, "ledger", REFUSE, 0);
@@ -50,14 +48,14 @@ final class StalledBackupRetentionTest {
                         topic(name).topicId(), 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, bytes)
                 .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
                 .build());
-        retention.check();
+        TrimFixture.checkAsTheBrokerDoes(retention);
     }
 
-    /** Sends messages, and asserts after each one that no other topics than the given ones reject sends. */
-    private void send(String name, int messages, String... mayReject) {
+    /** Sends messages, and asserts after each one that no topic rejects sends. */
+    private void send(String name, int messages) {
         for (int i = 0; i < messages; i++) {
             send(name);
-            assertThat(topicsRejectingSends()).isSubsetOf(List.of(mayReject));
+            assertThat(topicsRejectingSends()).isEmpty();
         }
     }
 
@@ -69,8 +67,10 @@ final class StalledBackupRetentionTest {
                 .toList();
     }
 
-    @Test
-    void trimAheadOfAStalledBackupKeepsUnreadMessagesInReservedSpace() {
+    @ParameterizedTest
+    @ValueSource(ints = {20, 21})
+    void trimAheadOfAStalledBackupKeepsUnreadMessagesInReservedSpace(int level) {
+        createTopicsAndEnableTheBackup(level);
         send("payments", 9);
 
         send("clicks", 200);
@@ -81,18 +81,10 @@ final class StalledBackupRetentionTest {
         assertThat(leader.state.backup().current().gaps()).hasSize(1);
     }
 
-    @Test
-    void topicThatBlocksTheTrimIsRejectedBeforeItTakesTheSpaceOfOtherTopics() {
-        for (int i = 0; i < 100 && topicsRejectingSends().isEmpty(); i++) {
-            send("ledger");
-        }
-
-        assertThat(topicsRejectingSends()).containsExactly("ledger");
-        assertThat(retention.gate().logUsedRatio()).isLessThan(0.77);
-    }
-
-    @Test
-    void trimPostponedUntilTheLogIsFullCausesNoRejectedSends() {
+    @ParameterizedTest
+    @ValueSource(ints = {20, 21})
+    void trimPostponedUntilTheLogIsFullCausesNoRejectedSends(int level) {
+        createTopicsAndEnableTheBackup(level);
         send("clicks", 20);
         send("ledger", 15);
 
@@ -100,19 +92,5 @@ final class StalledBackupRetentionTest {
 
         assertThat(leader.queues.trimIndex()).isPositive();
         assertThat(leader.queues.minOffset(topic("ledger").topicId(), 0)).isZero();
-    }
-
-    @Test
-    void otherTopicsAreRejectedOnlyOnceThePostponedTrimCannotFreeSpace() {
-        send("clicks", 10);
-        send("ledger", 15);
-
-        send("clicks", 65, "ledger");
-        assertThat(leader.queues.trimIndex()).isPositive();
-
-        for (int i = 0; i < 7; i++) {
-            send("clicks");
-        }
-        assertThat(topicsRejectingSends()).containsExactly("clicks", "ledger");
     }
 }

@@ -337,11 +337,10 @@ class TopicBacklogsTest {
         TrimFixture.saveMessagesAndTrimWholeLog(leader);
 
         assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(bytes);
-        assertThat(measured.measureAll().get(0).retainedLogBytes()).isZero();
         assertThat(measured.measureAll().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
         leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
         assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(2 * bytes);
-        assertThat(measured.measureAll().get(0).retainedLogBytes()).isEqualTo(bytes);
+        assertThat(measured.measureAll().get(0).retainedBytes()).isEqualTo(2 * bytes);
     }
 
     @Test

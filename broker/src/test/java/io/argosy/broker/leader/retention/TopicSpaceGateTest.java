@@ -10,13 +10,16 @@ import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
 import java.nio.ByteBuffer;
@@ -155,38 +158,6 @@ class TopicSpaceGateTest {
         assertThat(gate.fullTopics()).isEmpty();
     }
 
-    /** Lets the topic {@code blocker} block the trim of a log of the given size, and returns the rejecting topics. */
-    private List<String> rejectingTopicsAtLogUsage(int percent, boolean anyReserve) {
-        logSpace.onLogMeasured(percent, 100);
-        logSpace.setTrimBlockers(List.of(backlogs.backlogOf(topic("blocker"))));
-        return leader.topics.all().stream()
-                .map(TopicView::name)
-                .filter(name -> sendRejectionReason(name).isPresent())
-                .toList();
-    }
-
-    @Test
-    void sendRejectionSpreadsToMoreTopicsAsAnUntrimmableLogFills() {
-        ReservedTopics.create(leader, "blocker", REFUSE, 0);
-        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
-        consumeUpTo("blocker", 0);
-        send("blocker", 1);
-
-        assertThat(rejectingTopicsAtLogUsage(84, true)).containsExactly("blocker");
-        assertThat(rejectingTopicsAtLogUsage(85, false)).containsExactly("blocker");
-        assertThat(rejectingTopicsAtLogUsage(85, true)).containsExactly("blocker", "clicks");
-        assertThat(sendRejectionReason("clicks").orElseThrow())
-                .contains("topic clicks", "85%", "only topics with a reserve", "cluster status")
-                .doesNotContain("blocker", "slow");
-        assertThat(rejectingTopicsAtLogUsage(90, true)).containsExactly("blocker", "clicks", "ledger");
-        assertThat(rejectingTopicsAtLogUsage(84, true)).containsExactly("blocker", "clicks");
-        assertThat(rejectingTopicsAtLogUsage(82, true)).containsExactly("blocker");
-
-        logSpace.setTrimBlockers(List.of());
-        assertThat(sendRejectionReason("blocker").or(() -> sendRejectionReason("clicks")))
-                .isEmpty();
-    }
-
     @Test
     void topicWithoutReservedSpaceRejectsSendsAtItsFairShareOfDisk() {
         LogRetention retention =
@@ -239,5 +210,24 @@ class TopicSpaceGateTest {
         gate.recheckBlockedTopics();
 
         assertThat(send("ledger", 100)).isEqualTo(4);
+    }
+
+    @Test
+    void foreverTopicRejectsSendsAtItsShareUntilItIsTruncated() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
+        leader.commit(new DeleteTopic(leader.nowMillis.get(), "ledger"));
+        pool = new StorageLimits(100L * MESSAGE_BYTES, 10L * MESSAGE_BYTES, NamespaceReserves.NONE, true);
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "archive", 1, TopicLimits.RETENTION_FOREVER));
+
+        assertThat(send("archive", 100)).isEqualTo(60);
+        consumeUpTo("archive", 60);
+        TrimFixture.moveAndTrimWholeLog(leader);
+        gate.recheckBlockedTopics();
+        assertThat(sendRejectionReason("archive").orElseThrow()).contains("topic archive", "forever");
+
+        var start = new DeleteBefore.StartOffset(topic("archive").topicId(), 0, 10);
+        leader.commit(new DeleteBefore(leader.nowMillis.get(), List.of(start)));
+        gate.recheckBlockedTopics();
+        assertThat(send("archive", 100)).isEqualTo(10);
     }
 }

@@ -5,6 +5,7 @@ import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.sendRequest;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -36,6 +37,7 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.queue.MessageHashes;
@@ -52,6 +54,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
@@ -239,8 +242,8 @@ class MessageSearchTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 100})
-    void savedAndDelayedMessagesAreFoundInLogOrderAfterTheirEntriesAreTrimmed(int limit) {
+    @CsvSource({"1, false", "2, false", "100, false", "1, true", "2, true", "100, true"})
+    void copiedAndDelayedMessagesAreFoundInLogOrderAfterTheirEntriesAreTrimmed(int limit, boolean moved) {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         send("orders", 0, "k");
         sendBatch("orders", 1, List.of("k", "other", "k"));
@@ -249,7 +252,11 @@ class MessageSearchTest {
                 .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(leader.nowMillis.get() / 1000 + 3600));
         assertThat(send("orders", id(4), "k", delayed)).isEqualTo(Code.OK);
         sendToManyQueues("orders", 5, List.of("k", "k", "other", "k"));
-        TrimFixture.saveMessagesAndTrimWholeLog(leader);
+        if (moved) {
+            TrimFixture.moveAndTrimWholeLog(leader);
+        } else {
+            TrimFixture.saveMessagesAndTrimWholeLog(leader);
+        }
         send("orders", 9, "k");
         List<String> expected = IntStream.of(0, 1, 3, 4, 5, 6, 8, 9)
                 .mapToObj(MessageSearchTest::id)
@@ -285,7 +292,7 @@ class MessageSearchTest {
                 .isEqualTo(Code.OK);
         awaitIndex();
         if (trimmed) {
-            TrimFixture.saveMessagesAndTrimWholeLog(leader);
+            TrimFixture.moveAndTrimWholeLog(leader);
         }
 
         List<String> ids = parts.stream()
@@ -354,6 +361,76 @@ class MessageSearchTest {
                 restartWithCorruptIndex(random);
             }
         }
+    }
+
+    @Test
+    void movedMessagesAreFoundOnceInBothDirectionsBeforeAndAfterARewrite() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        for (int first = 0; first < 40; first += 10) {
+            send("orders", first, "k");
+            sendBatch("orders", first + 1, List.of("k", "k", "k"));
+            send("bills", 100 + first, "k");
+            sendToManyQueues("orders", first + 4, Collections.nCopies(6, "k"));
+            if (first < 30) {
+                TrimFixture.moveAndTrimWholeLog(leader);
+            }
+        }
+        List<String> ids =
+                IntStream.range(0, 40).mapToObj(MessageSearchTest::id).toList();
+        AtomicLong nanos = new AtomicLong();
+
+        for (long nanosPerStep : new long[] {0, Duration.ofMinutes(1).toNanos(), 0}) {
+            nanoClock = () -> nanos.addAndGet(nanosPerStep);
+            for (String key : List.of("k", "")) {
+                for (int limit : new int[] {1, 7, 100}) {
+                    assertThat(searchAllPages("orders", key, false, limit)).isEqualTo(ids);
+                    assertThat(searchAllPages("orders", key, true, limit)).isEqualTo(reversed(ids));
+                }
+            }
+            TrimFixture.rewriteAllFiles(leader);
+        }
+        assertThat(ids)
+                .allSatisfy(id -> assertThat(search().find(queryById(id)).messages())
+                        .map(MessageSearchTest::idOf)
+                        .containsExactly(id));
+    }
+
+    @Test
+    void movedMessageIsExplainedUntilItIsDeleted() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        send("orders", 1, "k");
+        GroupQueueKey billing = startGroupProgressInQueue();
+        TrimFixture.moveAndTrimWholeLog(leader);
+
+        assertThat(eventTypes(id(1))).containsExactly(EventType.STORED);
+        assertThat(history(id(1)).groupStatuses())
+                .extracting(MessageHistory.GroupStatus::state)
+                .containsExactly(MessageHistory.DeliveryState.UNREAD);
+
+        leader.commit(
+                new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(billing.topicId(), billing.queueId(), 1))));
+        assertThat(search().find(queryById(id(1))).messages()).isEmpty();
+        assertThat(searchAllPages("orders", "k", true, 1)).isEmpty();
+    }
+
+    @Test
+    void searchFailsInsteadOfOmittingTheMessagesOfAMissingFile() throws IOException {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
+        for (int number = 0; number < 3; number++) {
+            sendBatch("orders", number, List.of("k"));
+            TrimFixture.moveAndTrimWholeLog(leader);
+        }
+        var directory = leader.state.localHistory().directory();
+        directory.delete(directory.names().get(1));
+
+        for (String key : List.of("k", "")) {
+            for (boolean newestFirst : List.of(false, true)) {
+                assertThatThrownBy(() -> searchAllPages("orders", key, newestFirst, 10))
+                        .isInstanceOf(RaftNode.NotCommittedException.class);
+            }
+        }
+        assertThatThrownBy(() -> history(id(1))).isInstanceOf(RaftNode.NotCommittedException.class);
     }
 
     private static List<String> reversed(List<String> all) {

@@ -6,6 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.history.AddHistoryFile;
+import io.argosy.broker.state.history.CommitHistoryFiles;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.DropHistoryFile;
+import io.argosy.broker.state.history.HistoryExtent;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -15,6 +20,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -106,6 +112,32 @@ class CommandsTest {
         assertThat(MarkRestored.decode(takeOver.encode())).isEqualTo(takeOver);
         MarkRestored recovery = new MarkRestored(1, 2, Optional.empty(), /* forcedRecovery= */ true);
         assertThat(MarkRestored.decode(recovery.encode())).isEqualTo(recovery);
+    }
+
+    @Test
+    void historyCommandEncodingIsStable() {
+        var delete = new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(2, 3, 4)));
+        var add = new AddHistoryFile(
+                1, 2, 3, 4, List.of(new HistoryExtent(5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19)));
+        var commit = new CommitHistoryFiles(1, 2, 3, 4, List.of(5L, 6L), List.of(7L));
+        var drop = new DropHistoryFile(1, 2, true);
+
+        assertThat(hex(delete.encode())).isEqualTo("2801" + hexOfLongs(1) + hexOfInts(1, 2, 3) + hexOfLongs(4));
+        assertThat(hex(add.encode()))
+                .isEqualTo("2901" + hexOfLongs(1) + hexOfInts(2, 3, 4, 1, 5, 6)
+                        + hexOfLongs(7, 8, 9, 10, 11, 12, 13, 14, 15) + hexOfInts(16, 17, 18, 19));
+        assertThat(hex(commit.encode()))
+                .isEqualTo("2a01" + hexOfLongs(1, 2, 3, 4) + hexOfInts(2) + hexOfLongs(5, 6) + hexOfInts(1)
+                        + hexOfLongs(7));
+        assertThat(hex(drop.encode())).isEqualTo("2b01" + hexOfLongs(1, 2) + "01");
+        assertThat(DeleteBefore.decode(delete.encode())).isEqualTo(delete);
+        assertThat(AddHistoryFile.decode(add.encode())).isEqualTo(add);
+        assertThat(CommitHistoryFiles.decode(commit.encode())).isEqualTo(commit);
+        assertThat(DropHistoryFile.decode(drop.encode())).isEqualTo(drop);
+    }
+
+    private static String hexOfInts(int... values) {
+        return IntStream.of(values).mapToObj("%08x"::formatted).collect(Collectors.joining());
     }
 
     private static String hexOfLongs(long... values) {
@@ -289,6 +321,6 @@ class CommandsTest {
                 .extracting(kind -> (int) kind.code())
                 .containsExactly(
                         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27, 28,
-                        29, 30, 31, 32, 33, 36, 37, 38, 39);
+                        29, 30, 31, 32, 33, 36, 37, 38, 39, 40, 41, 42, 43);
     }
 }

@@ -125,4 +125,18 @@ class QueueIndexCleanerTest {
         assertThat(remainingOffsets().values())
                 .allSatisfy(offsets -> assertThat(offsets).containsExactly(29L));
     }
+
+    @Test
+    void passLeavesNoGapInTheStoreOfASnapshot() {
+        fillQueue(1, 0, 5000);
+        trimIndex = 4000;
+        cleaner.scheduleCleanup();
+        runCleaner(1);
+
+        fillQueue(1, 0, 5000);
+        cleaner.restart();
+        runCleaner(1);
+
+        assertThat(remainingOffsets().get("1/0")).doesNotContain(0L).contains(3000L);
+    }
 }

@@ -70,6 +70,7 @@ class QueueIndexTest {
         AtomicInteger backwardSeeks = new AtomicInteger();
         LeaderFixture counted =
                 new LeaderFixture(countingProxy(StateStore.class, store, "scanBackwards", backwardSeeks));
+        backwardSeeks.set(0);
         counted.commit(new CreateTopic(1, "orders", 4, Duration.ofHours(1)));
         long[] indexes = IntStream.range(0, 200)
                 .mapToLong(i -> counted.commit(batch(TOPIC, i / 199, 10, 2)))

@@ -1,0 +1,104 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
+import io.argosy.wire.name.Namespaces;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SendLimitsTest extends SpaceFixture {
+
+    private SendLimits sendLimits() {
+        return new SendLimits(limits(), topics.stream().map(Topic::view).toList(), backlogs());
+    }
+
+    private Optional<Cause> blockOf(Topic topic) {
+        return sendLimits().blockOf(topic.backlog()).map(WriteBlockedTopic::cause);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 6000", "true, 4500"})
+    void singleForeverTopicIsRejectedAtItsShareWhetherReadOrNot(boolean hasNamespaces, long shareBytes) {
+        namespaces = hasNamespaces ? namespaces : Namespaces.NONE;
+        Topic ledger = new Topic("ledger", shareBytes - 1, 0);
+        ledger.forever = true;
+        Topic flood = new Topic("flood", 0, LIMIT_BYTES);
+        assertThat(blockOf(ledger)).isEmpty();
+
+        ledger.readBytes++;
+
+        assertThat(blockOf(ledger)).contains(Cause.FOREVER);
+        assertThat(blockOf(flood)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 6000", "false, 750"})
+    void refuseTopicCountsOnlyItsUnreadMessages(boolean withHistoryFiles, long shareBytes) {
+        hasHistoryFiles = withHistoryFiles;
+        namespaces = Namespaces.NONE;
+        Topic orders = new Topic("orders", 3000, shareBytes - 1);
+        orders.refuses = true;
+        assertThat(blockOf(orders)).isEmpty();
+
+        orders.unreadBytes++;
+
+        assertThat(blockOf(orders)).contains(Cause.SHARE);
+    }
+
+    @Test
+    void refuseTopicWithAReserveIsRejectedThere() {
+        Topic orders = new Topic("orders", 0, 100);
+        orders.refuses = true;
+        orders.reserveBytes = 100;
+
+        assertThat(blockOf(orders)).contains(Cause.RESERVE);
+    }
+
+    @Test
+    void storageLimitRejectsOnlyTheUndeletableTopicsOfItsNamespace() {
+        storageLimits.put("a", 1000L);
+        List<Topic> ledgers =
+                List.of(new Topic("a%one", 600, 0), new Topic("a%two", 400, 0), new Topic("b%one", 1000, 0));
+        ledgers.forEach(topic -> topic.forever = true);
+        var unused = new Topic("a%clicks", 5000, 0);
+
+        assertThat(topics)
+                .map(topic -> blockOf(topic).map(Cause::name).orElse(""))
+                .containsExactly("NAMESPACE", "NAMESPACE", "", "");
+    }
+
+    @Test
+    void reservesShrinkInProportionToFitThePoolAndTheirNamespace() {
+        new Topic("a%large", 0, 0).reserveBytes = 1500;
+        new Topic("a%small", 0, 0).reserveBytes = 500;
+        assertThat(sendLimits().reserveOf(1)).isEqualTo(750);
+
+        reserveLimits.put("a", 100L);
+        assertThat(sendLimits().reserveOf(2)).isEqualTo(25);
+    }
+
+    @Test
+    void topicsThatSendUntilTheyAreRejectedStayWithinFourFifthsOfTheLimit() {
+        forRandomTopics(random -> {
+            topics.forEach(topic -> {
+                topic.readBytes = 0;
+                topic.unreadBytes = 0;
+            });
+            for (Topic topic : topics) {
+                topic.unreadBytes = sendLimits()
+                        .limitOf(topic.backlog())
+                        .map(SendLimits.Limit::limitBytes)
+                        .orElse(LIMIT_BYTES);
+            }
+
+            assertThat(backlogs().stream()
+                            .mapToLong(TopicBacklog::undeletableBytes)
+                            .sum())
+                    .isLessThanOrEqualTo(LIMIT_BYTES * 8 / 10);
+        });
+    }
+}
