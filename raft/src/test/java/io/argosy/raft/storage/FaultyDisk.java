@@ -254,6 +254,14 @@ public final class FaultyDisk implements Disk {
         return Arrays.copyOf(inode.bytes, inode.length);
     }
 
+    /** Returns the content of a file if no loss of power can change it or its name. */
+    public synchronized Optional<byte[]> durableContent(Path file) {
+        return Optional.ofNullable(inodesByPath.get(file))
+                .filter(inode -> inode.equals(durableInodesByPath.get(file)))
+                .filter(inode -> inode.dirtySectors.isEmpty() && !inode.sizeDirty)
+                .map(inode -> Arrays.copyOf(inode.durableBytes, inode.durableLength));
+    }
+
     private Inode requireInode(Path file) {
         Inode inode = inodesByPath.get(file);
         if (inode == null) {

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Checks the delivery of stored messages to the consumers of each consumer group. */
-final class DeliveryChecker implements ReserveChecker.Consumption {
+final class DeliveryChecker implements RetentionChecker.Consumption {
 
     /** The broker cannot know whether a response this recent has arrived, so it may redeliver its messages. */
     private static final long RESPONSE_IN_DOUBT_MILLIS = 4_500;
@@ -1038,7 +1038,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     @Override
-    public boolean isSurelyUnread(ReserveChecker.MessageRecord message, long sinceMillis) {
+    public boolean isSurelyUnread(RetentionChecker.MessageRecord message, long sinceMillis) {
         List<Group> reading = groupsOf(message.topic());
         boolean wasReset = wasReset(message.topic());
         if (reading.isEmpty()) {
@@ -1075,7 +1075,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     @Override
-    public boolean isSurelyRead(ReserveChecker.MessageRecord message, long sinceMillis) {
+    public boolean isSurelyRead(RetentionChecker.MessageRecord message, long sinceMillis) {
         List<Group> reading = groupsOf(message.topic());
         return !reading.isEmpty()
                 && !pulledTopics.contains(message.topic())
@@ -1117,7 +1117,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** Returns false if a redrive has stored the message again. */
-    private static boolean isLatestStoredCopy(SendRecord send, ReserveChecker.MessageRecord message) {
+    private static boolean isLatestStoredCopy(SendRecord send, RetentionChecker.MessageRecord message) {
         return send.positionMatches(at -> at.queue() == message.queue() && at.offset() == message.offset());
     }
 

@@ -23,7 +23,7 @@ public final class HistoryChecker {
     private final KafkaChecker kafka = new KafkaChecker();
     private Optional<PriorityChecker> priorities = Optional.empty();
     private final BackupChecker backup = new BackupChecker();
-    private final ReserveChecker reserves = new ReserveChecker(deliveryChecker);
+    private final RetentionChecker retention = new RetentionChecker(deliveryChecker);
     private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker);
     private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
@@ -113,7 +113,7 @@ public final class HistoryChecker {
     /** An attempt to send has got the error TOO_MANY_REQUESTS. */
     public void onThrottled(String topic, String reason) {
         if (deliveryChecker.isFaultFree(now)) {
-            reserves.onSendRejected(now, topic, sends.pendingCount(topic), reason);
+            retention.onSendRejected(now, topic, sends.pendingCount(topic), reason);
         }
     }
 
@@ -369,7 +369,7 @@ public final class HistoryChecker {
         lastDeadLetterMillis = now;
         deletions.markPossiblyAcked(group, id);
         if (expired) {
-            sends.recordOf(id).position.ifPresent(at -> reserves.onExpired(now, at.topic(), at.queue(), at.offset()));
+            sends.recordOf(id).position.ifPresent(at -> retention.onExpired(now, at.topic(), at.queue(), at.offset()));
         }
         deliveryChecker.onDeadLettered(now, group, id, expired);
     }
@@ -421,7 +421,7 @@ public final class HistoryChecker {
     /** The topic can be undeleted for a day. The leader's unreplicated state of the topic is lost. */
     public void onTopicDeleted(String topic) {
         addTraceLine("an operator deletes " + topic);
-        reserves.excludeTopicFromChecks(topic);
+        retention.excludeTopicFromChecks(topic);
         deliveryChecker.onLeaderLost(now);
     }
 
@@ -443,7 +443,7 @@ public final class HistoryChecker {
     public void onRetentionShortened(String topic) {
         addTraceLine("an operator shortens the retention of " + topic);
         shortenedRetentionTopics.add(topic);
-        reserves.excludeTopicFromChecks(topic);
+        retention.excludeTopicFromChecks(topic);
     }
 
     /** Messages below the offset are deleted. Those stored since {@code keptSinceMillis} must be retained. */
@@ -451,8 +451,9 @@ public final class HistoryChecker {
         addTraceLine(topic + "/" + queue + " begins at " + offset);
         deletions.onMessagesDeletedBelow(topic, queue, offset);
         Rule rule = shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT;
-        deliveryChecker.onTrimmed(topic + "/" + queue, offset, keptSinceMillis, rule);
-        reserves.onDeleted(now, topic, queue, offset);
+        boolean isRequested = retention.isDeletionRequested(topic, queue, offset - 1);
+        deliveryChecker.onTrimmed(topic + "/" + queue, offset, isRequested ? Long.MAX_VALUE : keptSinceMillis, rule);
+        retention.onDeleted(now, topic, queue, offset);
     }
 
     /** The replicas that have applied the whole log report how many messages were deleted unread. */
@@ -460,7 +461,27 @@ public final class HistoryChecker {
         deletions.checkDeletionCounts(now, topic, ofReplicas);
     }
 
+    /** @param copies the number of replicas on which the file would survive a loss of power */
+    public void onHistoryFileCommitted(String file, long copies, int replicas) {
+        if (copies <= replicas / 2) {
+            throw new RuleViolation(
+                    Rule.FILE_MAJORITY,
+                    "",
+                    file + " is committed while " + copies + " of " + replicas + " replicas have it");
+        }
+    }
+
     // ---- the end
+
+    /** Returns a violation unless the files on a replica's disk are the live ones. Both lists are sorted. */
+    public static Optional<RuleViolation> compareHistoryFiles(String replica, List<String> onDisk, List<String> live) {
+        return onDisk.equals(live)
+                ? Optional.empty()
+                : Optional.of(new RuleViolation(
+                        Rule.FILES_CONVERGE,
+                        "",
+                        "replica " + replica + " has the files " + onDisk + " instead of " + live));
+    }
 
     /** Returns an event that is still missing, assuming that all faults are over and all clients are running. */
     public Optional<RuleViolation> livenessViolation() {
@@ -493,8 +514,8 @@ public final class HistoryChecker {
         return millis / 1000 + " s";
     }
 
-    public ReserveChecker reserves() {
-        return reserves;
+    public RetentionChecker retention() {
+        return retention;
     }
 
     public ExpiryChecker expiry() {

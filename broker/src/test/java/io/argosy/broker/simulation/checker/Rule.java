@@ -61,9 +61,20 @@ public enum Rule {
     PROTECTED(
             "concepts/retention.md#when-messages-are-deleted",
             "A topic whose unread messages fit its share of the reserve pool loses none of them for lack of space."),
-    SAVED(
-            "concepts/retention.md#when-messages-are-deleted",
-            "Every replica serves all retained messages, including saved ones, with their offsets."),
+    RETAINED(
+            "concepts/guarantees.md#retention",
+            "A lack of space deletes only from the largest topics, only beyond 70% of the limit, and never from a forever topic."),
+    START_OFFSET(
+            "concepts/guarantees.md#retention", "A queue's start offset never falls, and is the same on all replicas."),
+    READABLE(
+            "concepts/guarantees.md#retention",
+            "A retained message keeps its offset and ID on every replica, and no reader skips it."),
+    FILE_MAJORITY(
+            "concepts/guarantees.md#durability",
+            "A history file replaces log entries only once a majority of replicas has it on disk."),
+    FILES_CONVERGE(
+            "concepts/guarantees.md#durability",
+            "After faults, every replica again has an intact copy of each live history file, and no other file."),
     COUNTED(
             "concepts/retention.md#messages-deleted-unread",
             "For every consumer group, a message is acknowledged, skipped, dead-lettered, still stored, or counted as deleted."),

@@ -252,10 +252,26 @@ class RulesTest {
                 storeDuringFlood(checker, 500);
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
             }),
-            Map.entry(Rule.SAVED, checker -> {
+            Map.entry(Rule.READABLE, checker -> {
                 storeDuringFlood(checker, 500);
-                checker.reserves().checkMessagesReadableOnReplica("2", "t", 0, List.of());
+                checker.retention().checkRead("2", "t", 0, 0, 1, Map.of());
             }),
+            Map.entry(Rule.RETAINED, checker -> {
+                storeDuringFlood(checker, 7_000);
+                checker.retention().enableHistoryRules();
+                checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
+            }),
+            Map.entry(Rule.START_OFFSET, checker -> {
+                storeDuringFlood(checker, 7_001);
+                checker.retention().enableHistoryRules();
+                checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                checker.onTrimmed("t", 0, 0, Long.MAX_VALUE);
+            }),
+            Map.entry(Rule.FILE_MAJORITY, checker -> checker.onHistoryFileCommitted("7", 1, 3)),
+            Map.entry(
+                    Rule.FILES_CONVERGE,
+                    checker -> HistoryChecker.compareHistoryFiles("2", List.of("7", "1.tmp"), List.of("7"))
+                            .ifPresent(RulesTest::throwViolation)),
             Map.entry(Rule.NOT_BLOCKED, checker -> {
                 storeDuringFlood(checker, 500);
                 checker.setCurrentTime(60_000).onThrottled("flood", "the log is full");
@@ -278,10 +294,10 @@ class RulesTest {
 
     /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
     private static void storeDuringFlood(HistoryChecker checker, long entryBytes) {
-        checker.reserves().configureReservePool(10_000, Long.MAX_VALUE);
-        checker.reserves().markAsFloodTopic("flood");
+        checker.retention().configure(10_000, Long.MAX_VALUE, true);
+        checker.retention().markAsFloodTopic("flood");
         sendAndStore(checker, "m1", "", 0);
-        checker.reserves().onStored("m1", "t", 0, 0, entryBytes, 1_000);
+        checker.retention().onStored("m1", "t", 0, 0, entryBytes, 1_000);
     }
 
     private static void startConsumer(HistoryChecker checker, String name) {

@@ -58,6 +58,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private static final long SCHEDULING_JITTER_NANOS = 100_000;
     private static final long HOUSEKEEPING_INTERVAL_NANOS = 500 * VirtualTime.MILLI;
     private static final long CLIENT_REPORT_INTERVAL_NANOS = VirtualTime.SECOND;
+    private static final long RETENTION_RECHECK_NANOS = 20 * VirtualTime.MILLI;
     private static final int SEGMENT_BYTES = 4 << 10;
     /** The size of a {@link ReplicaLog}'s file that holds messages of a {@link FloodProducer}. */
     private static final int FLOOD_SEGMENT_BYTES = 17 << 10;
@@ -75,6 +76,8 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private final List<Consumer<ProposeResult>> waitingOperators = new ArrayList<>();
     private boolean alive = true;
+    private boolean retentionCheckRequested;
+    private String lastScrubbedFile = "";
     private @Nullable EmbeddedKafkaPort kafkaPort;
     private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
     /** The transaction checks that this replica has delivered since its last report. */
@@ -93,7 +96,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         this.random = random;
         this.nanoTimeOffset = random.nextLong(1L << 40);
         this.log = new ReplicaLog(simulation.group(), this, random.split());
-        this.state = ReplicatedState.of(store);
+        this.state = ReplicatedState.of(store, machine.openHistoryDirectory());
         this.clock = new MajorityWallClock(machine, this::nanoTime);
         clock.recordLastKnownTime(state.machine().entryTimeMillis());
         this.leader = new LeaderWiring(
@@ -141,11 +144,13 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
         leader.leadership()
                 .onChange(() -> runAfter(0, () -> simulation.connections().onLeadershipChanged(this)));
+        leader.startHistoryFetcher(lifecycle);
+        leader.retention().setCheckRequester(this::requestRetentionCheck);
         if (simulation.script().hasFloodProducer()) {
             // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
             state.machine().onApplied(entries -> {
                 if (leader.retention().isCheckDueAfterApplying(entries)) {
-                    runAfter(random.nextLong(SCHEDULING_JITTER_NANOS), this::checkRetention);
+                    requestRetentionCheck();
                 }
             });
         }
@@ -244,13 +249,42 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         if (random.nextInt(6) == 0 || leader.retention().isShortOfSpace()) {
             checkRetention();
         }
+        scrubNextFile();
+        if (leadershipView().isLeader()
+                && log.isBackfilling()
+                && simulation.group().hasTransferTarget()) {
+            simulation.transferLeadership();
+        }
         leader.runPeriodicTasks(peer -> CompletableFuture.completedFuture(simulation.featureLevelSupportedBy(peer)));
         runAfter(simulation.periodicTaskIntervalNanos(HOUSEKEEPING_INTERVAL_NANOS), this::runHousekeeping);
+    }
+
+    /** The scrubber is slow, so that readers usually find a damaged file first. */
+    private void scrubNextFile() {
+        if (state.localHistory().sizeBytes() > 0 && random.nextInt(4) == 0) {
+            lastScrubbedFile = state.localHistory()
+                    .verifyNextFile(lastScrubbedFile)
+                    .map(file -> file.name())
+                    .orElse("");
+        }
+    }
+
+    private void requestRetentionCheck() {
+        if (!retentionCheckRequested) {
+            retentionCheckRequested = true;
+            runAfter(random.nextLong(SCHEDULING_JITTER_NANOS), () -> {
+                retentionCheckRequested = false;
+                checkRetention();
+            });
+        }
     }
 
     private void checkRetention() {
         simulation.backup().onRetentionCheck(log.usedFraction());
         leader.retention().check();
+        if (leader.retention().isDeletingSegments()) {
+            runAfter(RETENTION_RECHECK_NANOS, this::checkRetention);
+        }
     }
 
     /** As replicas tell the leader of their clients. */
@@ -317,6 +351,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         }
         if (deferredTasks.isEmpty() && !machine.isPaused()) {
             action.run();
+            machine.onTaskEnded();
             return;
         }
         deferredTasks.add(action);
@@ -336,6 +371,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         }
         while (alive && !deferredTasks.isEmpty()) {
             deferredTasks.removeFirst().run();
+            machine.onTaskEnded();
         }
     }
 

@@ -11,6 +11,7 @@ import io.argosy.broker.simulation.checker.HistoryChecker;
 import io.argosy.broker.simulation.checker.RuleViolation;
 import io.argosy.broker.simulation.checker.SentMessage;
 import io.argosy.broker.simulation.leader.Script.GroupPlan;
+import io.argosy.broker.simulation.leader.Script.RetentionPlan;
 import io.argosy.broker.simulation.leader.Script.TopicPlan;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
@@ -22,6 +23,7 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
@@ -29,6 +31,7 @@ import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
@@ -53,6 +56,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 
 /** One run of a script: three replicas, their clients and operators, and the history checker. */
 final class BrokerSimulation {
@@ -85,6 +89,8 @@ final class BrokerSimulation {
     private final GroupLog group;
     private final ClientConnections connections = new ClientConnections();
     private final OffsetObserver offsetObserver = new OffsetObserver(this);
+    private final HistoryFileObserver fileObserver = new HistoryFileObserver(this);
+    private final StorageFaults storageFaults = new StorageFaults(this);
     private final SimulatedBackup backup;
     private final SplittableRandom random;
     private final Map<String, ConsumerSlot> clients = new TreeMap<>();
@@ -93,7 +99,6 @@ final class BrokerSimulation {
     /** The disk on which replicas exchange snapshots. It is never made to fail. */
     private final Disk snapshotDisk = new FaultyDisk(new SplittableRandom(0));
 
-    private Optional<SplittableRandom> messageSaveFaultRandom = Optional.empty();
     private boolean allConsumersFail;
 
     /** A topic is deleted, and will come back. */
@@ -129,7 +134,7 @@ final class BrokerSimulation {
         this.script = script;
         this.backup = new SimulatedBackup(this, script.seed());
         this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
-        this.group = new GroupLog(time, this::periodicTaskIntervalNanos, random.split());
+        this.group = new GroupLog(time, this::periodicTaskIntervalNanos, fileObserver::onCommitted, random.split());
         for (int i = 1; i <= REPLICAS; i++) {
             group.addMachine(new Machine(this, i, random.split()));
         }
@@ -217,14 +222,20 @@ final class BrokerSimulation {
         List<TopicPlan> topics = new ArrayList<>(script.topics());
         topics.add(new TopicPlan(AtomicOutputs.TOPIC, false, 1, true));
         if (script.hasFloodProducer()) {
-            topics.add(new TopicPlan(FloodProducer.TOPIC, false, 1, true));
-            checker().reserves().markAsFloodTopic(FloodProducer.TOPIC);
+            Stream.of(FloodProducer.TOPIC, FloodProducer.ARCHIVE_TOPIC)
+                    .filter(name -> name.equals(FloodProducer.TOPIC)
+                            || script.retentionPlans().containsKey(name))
+                    .forEach(name -> {
+                        topics.add(new TopicPlan(name, false, 1, true));
+                        checker().retention().markAsFloodTopic(name);
+                    });
         }
-        if (Script.initialFeatureLevel(script.seed()) >= Feature.RESERVES.level()) {
-            checker()
-                    .reserves()
-                    .configureReservePool(
-                            script.logBytesMax(), script.retention().toMillis());
+        int level = Script.initialFeatureLevel(script.seed());
+        checker()
+                .retention()
+                .configure(script.logBytesMax(), script.retention().toMillis(), level >= Feature.RESERVES.level());
+        if (level >= Feature.HISTORY_FILES.level()) {
+            checker().retention().enableHistoryRules();
         }
         for (TopicPlan plan : topics) {
             checker().addTopic(plan.name(), plan.fifo());
@@ -236,7 +247,7 @@ final class BrokerSimulation {
                 checker()
                         .recordEvent(plan.name() + " has a reserve of " + plan.reserveBytes()
                                 + (plan.rejectsWhenFull() ? " and refuses" : ""));
-                checker().reserves().setReserve(plan.name(), plan.reserveBytes(), plan.rejectsWhenFull());
+                checker().retention().setReserve(plan.name(), plan.reserveBytes(), plan.rejectsWhenFull());
             }
             if (plan.precreated()) {
                 open[0]++;
@@ -256,9 +267,21 @@ final class BrokerSimulation {
                         index -> open[0]--);
             }
         }
+        script.retentionPlans().forEach((topic, plan) -> {
+            open[0]++;
+            configureRetention(topic, plan, index -> open[0]--);
+        });
         while (open[0] > 0) {
             time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
         }
+    }
+
+    private void configureRetention(String topic, RetentionPlan plan, Consumer<Long> done) {
+        checker().recordEvent(topic + " has " + plan);
+        checker().retention().setRetention(topic, plan.isForever(), plan.queueBytesMax());
+        TopicSettings settings = retentionSettings(Optional.empty(), Optional.of(plan.period()))
+                .withSizeLimit(Optional.of(RetentionSizeLimit.of(plan.queueBytesMax())));
+        commitWithRetry(now -> new ConfigureTopic(now, topic, settings), done);
     }
 
     private void checkOffsets() {
@@ -281,7 +304,7 @@ final class BrokerSimulation {
     private void healAndConverge() {
         checker().recordEvent("all faults are over, and all clients are there");
         allConsumersFail = false;
-        messageSaveFaultRandom = Optional.empty();
+        storageFaults.heal();
         group.machines().forEach(machine -> {
             machine.heal();
             machine.start();
@@ -291,13 +314,16 @@ final class BrokerSimulation {
         Optional<RuleViolation> unfinished;
         do {
             time.runUntil(time.nanos() + 2 * VirtualTime.SECOND);
-            unfinished = checker().livenessViolation();
+            unfinished = checker().livenessViolation().or(fileObserver::findDifference);
             // Each message that ends its consumers takes minutes to become a dead letter, and none does twice.
             calmMillis = Math.max(calmMillis, checker.lastDeadLetterOrExpiryMillis());
         } while ((unfinished.isPresent() || hasSoftDeletedTopic) && time.millis() < calmMillis + TIMEOUT_MILLIS);
         if (unfinished.isPresent()) {
             throw unfinished.get();
         }
+        group.machines()
+                .forEach(machine -> machine.process()
+                        .ifPresent(replica -> offsetObserver.readQueues(replica, /* withFloods= */ true)));
     }
 
     // ---- parts
@@ -320,6 +346,10 @@ final class BrokerSimulation {
 
     OffsetObserver offsetObserver() {
         return offsetObserver;
+    }
+
+    StorageFaults storageFaults() {
+        return storageFaults;
     }
 
     SimulatedBackup backup() {
@@ -506,15 +536,25 @@ final class BrokerSimulation {
     }
 
     void kill(Machine machine, SplittableRandom random) {
-        checker().recordEvent("replica " + machine.id() + " dies" + (isLeader(machine) ? ", the leader" : ""));
+        kill(machine, false, random.nextLong(15 * VirtualTime.SECOND));
+    }
+
+    void kill(Machine machine, boolean losesPower, long downNanos) {
+        checker()
+                .recordEvent("replica " + machine.id() + (losesPower ? " loses power" : " dies")
+                        + (isLeader(machine) ? ", the leader" : ""));
         checker().onLeaderPossiblyLost();
-        machine.kill();
-        time.schedule(random.nextLong(15 * VirtualTime.SECOND), machine::start);
+        if (losesPower) {
+            machine.losePower();
+        } else {
+            machine.kill();
+        }
+        time.schedule(downNanos, machine::start);
     }
 
     /** Kills all replicas at once. Each loses the state that it has not flushed. */
     void losePower(SplittableRandom random) {
-        group.machines().forEach(machine -> kill(machine, random));
+        group.machines().forEach(machine -> kill(machine, true, random.nextLong(15 * VirtualTime.SECOND)));
     }
 
     /** Takes a snapshot. Later, all replicas lose their state, and are restored from it and the entries after it. */
@@ -532,16 +572,7 @@ final class BrokerSimulation {
 
     /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */
     void killReplicaUntilSnapshotNeeded(SplittableRandom random) {
-        Machine machine = anyMachine(random);
-        checker().recordEvent("replica " + machine.id() + " dies for half a minute");
-        checker().onLeaderPossiblyLost();
-        machine.kill();
-        time.schedule(25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND), machine::start);
-    }
-
-    /** Injects a fault when a leader next proposes to save messages. */
-    void interruptUnreadMessageSave(SplittableRandom random) {
-        messageSaveFaultRandom = Optional.of(random);
+        kill(anyMachine(random), false, 25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND));
     }
 
     /** Called before the leader's log accepts or rejects a command. */
@@ -554,21 +585,12 @@ final class BrokerSimulation {
             offsetObserver.onTrimProposed(
                     machine, TrimLog.decode(command.duplicate()).upToIndex());
         }
-        if (kind != Command.Kind.SAVE || messageSaveFaultRandom.isEmpty()) {
-            return;
+        if (kind == Command.Kind.DELETE_BEFORE) {
+            machine.process()
+                    .ifPresent(process ->
+                            offsetObserver.onDeletionProposed(process, DeleteBefore.decode(command.duplicate())));
         }
-        SplittableRandom random = messageSaveFaultRandom.get();
-        messageSaveFaultRandom = Optional.empty();
-        checker().recordEvent("the leader proposes to save messages");
-        // The delay spans the commit of this command and that of the trim which follows it.
-        long delayNanos = random.nextLong(12 * VirtualTime.MILLI);
-        switch (random.nextInt(5)) {
-            case 0 -> machine.simulateFullLogFor(1); // Only this command is rejected.
-            case 1 -> time.schedule(delayNanos, () -> kill(machine, random));
-            case 2 -> time.schedule(delayNanos, () -> losePower(random));
-            case 3 -> time.schedule(delayNanos, () -> pause(machine, random));
-            default -> time.schedule(delayNanos, this::transferLeadership);
-        }
+        storageFaults.onPropose(machine, kind);
     }
 
     private boolean isLeader(Machine machine) {
@@ -622,13 +644,23 @@ final class BrokerSimulation {
         leader().ifPresent(process -> {
             checker().recordEvent("the leader proposes a trim without checking for waiting messages");
             long upToIndex = process.log().appliedIndex();
+            boolean hasMoved = process.state().queues().movedIndex() > 0;
+            if (!hasMoved && !script.retentionPlans().isEmpty()) {
+                return;
+            }
+            // From the first job on, the applier stops a trim at the messages that are not moved.
+            Runnable allowDeletions = () -> {
+                if (!hasMoved) {
+                    offsetObserver.allowTrimOfRecentMessages();
+                    checker().retention().onTrimIgnoringReserves(time.millis());
+                }
+            };
             commitWithRetry(
                     now -> {
-                        offsetObserver.allowTrimOfRecentMessages();
-                        checker().reserves().onTrimIgnoringReserves(time.millis());
+                        allowDeletions.run();
                         return new TrimLog(now, upToIndex);
                     },
-                    index -> offsetObserver.allowTrimOfRecentMessages());
+                    index -> allowDeletions.run());
         });
     }
 
@@ -682,17 +714,32 @@ final class BrokerSimulation {
         if (view.isEmpty()) {
             return;
         }
-        Map<Integer, Long> offsets = new TreeMap<>();
-        for (int queueId = 0; queueId < view.get().queueCount(); queueId++) {
-            long end = at.get().state().queues().maxOffset(view.get().topicId(), queueId);
-            offsets.put(queueId, random.nextLong(end + 1));
-        }
+        Map<Integer, Long> offsets = randomOffsets(at.get(), view.get(), random);
         checker().onSeekStarted(groupName, topic);
         at.get().leader().consumeService().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
             if (outcome.isDone()) {
                 checker().onSeekApplied(groupName, topic, offsets);
             }
         });
+    }
+
+    /** Deletes a random part of each queue, if the feature level allows it. */
+    void truncate(String topic, SplittableRandom random) {
+        leader().filter(process -> process.state().features().isOn(Feature.HISTORY_FILES))
+                .ifPresent(process -> process.state().topics().topic(topic).ifPresent(view -> {
+                    Map<Integer, Long> offsets = randomOffsets(process, view, random);
+                    checker().recordEvent("an operator truncates " + topic + " to " + offsets);
+                    checker().retention().onTruncationRequested(topic, offsets);
+                    process.leader().truncator().truncate(view, offsets, outcome -> {});
+                }));
+    }
+
+    private static Map<Integer, Long> randomOffsets(BrokerProcess process, TopicView topic, SplittableRandom random) {
+        Map<Integer, Long> offsets = new TreeMap<>();
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            offsets.put(queueId, random.nextLong(process.state().queues().maxOffset(topic.topicId(), queueId) + 1));
+        }
+        return offsets;
     }
 
     void deleteTopicTemporarily(String topic, SplittableRandom random) {

@@ -11,28 +11,37 @@ import io.argosy.proto.v2.SystemProperties;
 import java.util.SplittableRandom;
 
 /**
- * A producer that fills the log about five times during a history. Nobody reads its topic, and the history checker does
- * not follow its messages. It reports only their rejection.
+ * A producer that sends many bytes to one topic during a history. Nobody consumes the topic, so only the rules of
+ * retention apply to its messages.
  */
 final class FloodProducer extends ClientProcess {
 
+    /** Receives several times the storage limit. */
     static final String TOPIC = "flood";
+    /** Receives a large part of the storage limit, and keeps it for long. */
+    static final String ARCHIVE_TOPIC = "archive";
 
-    private static final int TIMES_TO_FILL_LOG = 5;
     private static final int BODY_BYTES = 1_000;
     private static final ByteString BODY = ByteString.copyFrom(new byte[BODY_BYTES]);
     private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
 
+    private final String topic;
     private final long sendIntervalNanos;
     private final long endMillis;
     private int sentCount;
 
-    FloodProducer(BrokerSimulation simulation, SplittableRandom random) {
-        super(simulation, "F1", random);
+    /** @param limitFraction the bytes to send, as a fraction of the storage limit */
+    FloodProducer(BrokerSimulation simulation, String topic, double limitFraction, SplittableRandom random) {
+        super(simulation, "F-" + topic, random);
+        this.topic = topic;
         Script script = simulation.script();
-        sendIntervalNanos =
-                script.durationMillis() * VirtualTime.MILLI / (TIMES_TO_FILL_LOG * script.logBytesMax() / BODY_BYTES);
+        long messageCount = (long) (limitFraction * script.logBytesMax() / BODY_BYTES);
+        sendIntervalNanos = script.durationMillis() * VirtualTime.MILLI / messageCount;
         endMillis = simulation.time().millis() + script.durationMillis();
+    }
+
+    static boolean sendsTo(String topic) {
+        return topic.equals(TOPIC) || topic.equals(ARCHIVE_TOPIC);
     }
 
     @Override
@@ -54,9 +63,9 @@ final class FloodProducer extends ClientProcess {
             return;
         }
         Message message = Message.newBuilder()
-                .setTopic(resource(TOPIC))
+                .setTopic(resource(topic))
                 .setSystemProperties(SystemProperties.newBuilder()
-                        .setMessageId("f" + ++sentCount)
+                        .setMessageId(topic + ++sentCount)
                         .setMessageType(MessageType.NORMAL))
                 .setBody(BODY)
                 .build();
@@ -68,7 +77,7 @@ final class FloodProducer extends ClientProcess {
                 responses -> {
                     Status status = responses.get(0).getStatus();
                     if (status.getCode() == Code.TOO_MANY_REQUESTS) {
-                        simulation.checker().onThrottled(TOPIC, status.getMessage());
+                        simulation.checker().onThrottled(topic, status.getMessage());
                     }
                     schedule(random.nextLong(2 * sendIntervalNanos), this::sendNext);
                 },

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -29,12 +30,18 @@ final class GroupLog {
     private final List<Long> cumulativeEntryBytes = new ArrayList<>();
 
     private final LongUnaryOperator tickIntervalNanos;
+    private final Consumer<LogEntry> commitListener;
     private long term;
     private Optional<ReplicaLog> leader = Optional.empty();
     private long electionAtNanos = -1;
 
     /** @param tickIntervalNanos how long it rests between two looks, of usually so many nanoseconds */
-    GroupLog(VirtualTime time, LongUnaryOperator tickIntervalNanos, SplittableRandom random) {
+    GroupLog(
+            VirtualTime time,
+            LongUnaryOperator tickIntervalNanos,
+            Consumer<LogEntry> commitListener,
+            SplittableRandom random) {
+        this.commitListener = commitListener;
         this.time = time;
         this.tickIntervalNanos = tickIntervalNanos;
         this.random = random;
@@ -95,6 +102,10 @@ final class GroupLog {
                 .flatMap(machine -> machine.log().stream())
                 .filter(this::canLead)
                 .toList();
+        // A replica that lacks history files lets the others campaign first.
+        if (!able.stream().allMatch(ReplicaLog::isBackfilling)) {
+            able = able.stream().filter(log -> !log.isBackfilling()).toList();
+        }
         if (!able.isEmpty()) {
             elect(able.get(random.nextInt(able.size())));
         }
@@ -106,15 +117,23 @@ final class GroupLog {
             return;
         }
         ReplicaLog old = leader.get();
-        List<ReplicaLog> able = machines.stream()
-                .flatMap(machine -> machine.log().stream())
-                .filter(log -> log != old && canLead(log))
-                .toList();
+        List<ReplicaLog> able = transferTargets();
         if (!able.isEmpty()) {
             commit(old);
             elect(able.get(random.nextInt(able.size())));
             replicateTo(old);
         }
+    }
+
+    boolean hasTransferTarget() {
+        return !transferTargets().isEmpty();
+    }
+
+    private List<ReplicaLog> transferTargets() {
+        return machines.stream()
+                .flatMap(machine -> machine.log().stream())
+                .filter(log -> !isLeader(log) && canLead(log) && !log.isBackfilling())
+                .toList();
     }
 
     private void elect(ReplicaLog next) {
@@ -186,6 +205,7 @@ final class GroupLog {
         LogEntry entry = LogEntry.of(entries.size() + 1, ofTerm, type, payload, crc);
         entries.add(entry);
         cumulativeEntryBytes.add(bytesUpTo(entries.size() - 1) + entry.frameBytes());
+        commitListener.accept(entry);
         return entry.index();
     }
 

@@ -73,12 +73,12 @@ class HistoryCheckerSeedsTest {
                 lastSeeds.values().stream().mapToLong(Long::longValue), LongStream.of(KAFKA_RESTORE_SEED));
     }
 
-    /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has one flood. */
+    /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has two floods. */
     private static LongStream regressionSeeds() {
         return IntStream.range(0, REGRESSION_SEEDS.length)
                 .filter(i -> CaseSampler.includes(i, 10))
                 .mapToLong(i -> REGRESSION_SEEDS[i])
-                .filter(seed -> LongRun.ENABLED || Script.Scenario.of(seed) != Script.Scenario.FLOOD);
+                .filter(seed -> LongRun.ENABLED || !Script.Scenario.of(seed).hasFlood());
     }
 
     @Test

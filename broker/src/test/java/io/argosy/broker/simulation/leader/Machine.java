@@ -1,7 +1,12 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.FaultyDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -11,11 +16,16 @@ import java.util.SplittableRandom;
 final class Machine implements InstantSource {
 
     static final long EPOCH_MILLIS = 1_700_000_000_000L;
+    static final Path DATA_DIRECTORY = Path.of("/data");
 
     private final BrokerSimulation simulation;
     private final ReplicaId id;
     private final SplittableRandom random;
     private InMemoryStateStore store;
+    /** Holds the history files. */
+    private FaultyDisk disk;
+
+    private Runnable onDiskInterrupted = () -> {};
     private long firstIndex = 1;
     private Optional<BrokerProcess> process = Optional.empty();
 
@@ -31,6 +41,7 @@ final class Machine implements InstantSource {
         this.id = new ReplicaId(number);
         this.random = random;
         this.store = new InMemoryStateStore(simulation.snapshotDisk());
+        this.disk = new FaultyDisk(new SplittableRandom(simulation.script().seed() + number));
     }
 
     ReplicaId id() {
@@ -64,6 +75,39 @@ final class Machine implements InstantSource {
         pausedUntilNanos = 0;
         dying.ifPresent(BrokerProcess::terminate);
         store = store.crashAndReopen();
+        disk.afterProcessCrash();
+    }
+
+    /** As {@link #kill}, and the disk also loses data and names that were not synced. */
+    void losePower() {
+        kill();
+        disk = disk.crash();
+    }
+
+    FaultyDisk disk() {
+        return disk;
+    }
+
+    HistoryDirectory openHistoryDirectory() {
+        try {
+            return HistoryDirectory.open(disk, DATA_DIRECTORY);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Stops the disk in its n-th operation from now on, and then runs a fault that must end the process. */
+    void interruptDiskOperation(int n, Runnable fault) {
+        if (isUp()) {
+            disk.losePowerAt(n);
+            onDiskInterrupted = fault;
+        }
+    }
+
+    void onTaskEnded() {
+        if (disk.powerLost()) {
+            onDiskInterrupted.run();
+        }
     }
 
     /** Starts a stopped machine from the snapshot instead of its own state. */
@@ -130,6 +174,8 @@ final class Machine implements InstantSource {
     }
 
     void heal() {
+        disk.losePowerAt(0);
+        disk.setQuota(Long.MAX_VALUE);
         isolated = false;
         logFullUntilNanos = 0;
         slowUntilNanos = 0;

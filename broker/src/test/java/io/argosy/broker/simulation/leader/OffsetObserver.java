@@ -6,18 +6,23 @@ import io.argosy.broker.simulation.checker.DeletionChecker;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Reports the offset of each message to the history checker as soon as the first replica applies it. */
@@ -28,6 +33,8 @@ final class OffsetObserver {
 
     private static final long TRIM_DELAY_MILLIS_MAX = 15_000;
     private static final long READ_INTERVAL_MILLIS = 2_000;
+
+    private static final int MESSAGES_PER_READ = 16;
 
     private final BrokerSimulation simulation;
     private final Map<String, Long> endOffsets = new TreeMap<>();
@@ -61,7 +68,7 @@ final class OffsetObserver {
                 process.state().topics().topicIncludingDeleted(topicId).orElseThrow();
         String queue = topic.name() + "/" + queueId;
         long from = endOffsets.getOrDefault(queue, 0L);
-        if (stopped || end <= from || topic.name().equals(FloodProducer.TOPIC)) {
+        if (stopped || end <= from) {
             return;
         }
         endOffsets.put(queue, end);
@@ -75,16 +82,22 @@ final class OffsetObserver {
                 new MessageLog(process.log()::fullyCachedLog),
                 process.state().topics(),
                 process.state().queues());
+        QueueIndex queues = process.state().queues();
         List<StoredMessage> messages = new ArrayList<>();
-        for (ConsecutiveMessageRange range :
-                process.state().queues().locate(topicId, queueId, from, (int) (end - from))) {
-            // The whole log counts as cached, so only the read of a deleted entry does not complete at once.
-            List<StoredMessage> found = reader.read(topicId, queueId, List.of(range), Long.MAX_VALUE)
-                    .getNow(List.of());
-            if (found.isEmpty()) {
+        for (long next = from;
+                next < end;
+                next = messages.get(messages.size() - 1).offset() + 1) {
+            List<ConsecutiveMessageRange> ranges;
+            try {
+                ranges = queues.locate(topicId, queueId, next, (int) Math.min(MESSAGES_PER_READ, end - next));
+            } catch (CorruptEntryException unreadable) {
                 break;
             }
-            messages.addAll(found);
+            // The whole log counts as cached, so only the read of a deleted entry does not complete at once.
+            CompletableFuture<List<StoredMessage>> found = reader.read(topicId, queueId, ranges, Long.MAX_VALUE);
+            if (found.isCompletedExceptionally() || !messages.addAll(found.getNow(List.of()))) {
+                break;
+            }
         }
         return messages;
     }
@@ -106,7 +119,7 @@ final class OffsetObserver {
         long entryBytes = simulation.group().entry(stored.logIndex()).frameBytes();
         simulation
                 .checker()
-                .reserves()
+                .retention()
                 .onStored(
                         ReadingClient.idOf(message),
                         topic,
@@ -114,6 +127,9 @@ final class OffsetObserver {
                         stored.offset(),
                         entryBytes,
                         simulation.time().millis());
+        if (FloodProducer.sendsTo(topic)) {
+            return;
+        }
         if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             reportDeadLetter(topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()), message);
         } else if (topic.equals(NamedProducer.TOPIC)) {
@@ -152,6 +168,19 @@ final class OffsetObserver {
         }
     }
 
+    /** As {@link #onTrimProposed}, for start offsets. */
+    void onDeletionProposed(BrokerProcess proposer, DeleteBefore command) {
+        observeUsage(proposer.log());
+        if (wasRecentlyFull()) {
+            command.offsets()
+                    .forEach(start -> proposer.state()
+                            .topics()
+                            .topicIncludingDeleted(start.topicId())
+                            .ifPresent(topic -> sizeTrimOffsetsByQueue.merge(
+                                    topic.name() + "/" + start.queueId(), start.offset(), Math::max)));
+        }
+    }
+
     private void observeUsage(ReplicaLog log) {
         if (log.usedFraction() >= TRIM_THRESHOLD) {
             allowTrimOfRecentMessages();
@@ -175,24 +204,42 @@ final class OffsetObserver {
             lastCheckedTrimIndex = trimIndex;
             long retainedSinceMillis =
                     simulation.time().millis() - simulation.script().retention().toMillis();
+            boolean hasMoved = process.state().queues().movedIndex() > 0;
             TopicTable topics = process.state().topics();
             for (TopicView topic : Stream.concat(topics.all().stream(), topics.softDeletedTopics())
                     .toList()) {
                 for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
                     long begin = process.state().queues().minOffset(topic.topicId(), queueId);
                     String queue = topic.name() + "/" + queueId;
-                    if (wasFull) {
-                        sizeTrimOffsetsByQueue.put(
-                                queue, process.state().queues().firstOffsetInLog(topic.topicId(), queueId));
+                    if (wasFull && !hasMoved) {
+                        sizeTrimOffsetsByQueue.merge(
+                                queue, process.state().queues().firstOffsetInLog(topic.topicId(), queueId), Math::max);
                     }
                     long keptSinceMillis = wasFull || begin <= sizeTrimOffsetsByQueue.getOrDefault(queue, 0L)
                             ? Long.MAX_VALUE
                             : retainedSinceMillis;
                     Long before = startOffsets.put(queue, begin);
-                    if (begin > (before == null ? 0 : before) && !topic.name().equals(FloodProducer.TOPIC)) {
+                    if (begin == (before == null ? 0 : before)) {
+                        continue;
+                    }
+                    if (FloodProducer.sendsTo(topic.name())) {
+                        simulation
+                                .checker()
+                                .retention()
+                                .onDeleted(simulation.time().millis(), topic.name(), queueId, begin);
+                    } else {
                         simulation.checker().onTrimmed(topic.name(), queueId, begin, keptSinceMillis);
                     }
                 }
+            }
+            if (hasMoved) {
+                // After an upgrade, a trim by the earlier rules can follow the raise of the level, but no job.
+                simulation.checker().retention().enableHistoryRules();
+            }
+            if (simulation.script().logBytesMax() < Integer.MAX_VALUE
+                    && simulation.time().millis() >= lastReadMillis + READ_INTERVAL_MILLIS) {
+                lastReadMillis = simulation.time().millis();
+                replicas().forEach(replica -> readQueues(replica, /* withFloods= */ false));
             }
             if (lastCheckedAppliedIndex == simulation.group().lastIndex()) {
                 checkReplicas(process);
@@ -200,21 +247,31 @@ final class OffsetObserver {
         });
     }
 
+    private Stream<BrokerProcess> replicas() {
+        return simulation.group().machines().stream().flatMap(machine -> machine.process().stream());
+    }
+
     /** Checks the replicas that have applied the whole log, as the leader has. */
     private void checkReplicas(BrokerProcess leader) {
-        List<BrokerProcess> replicas = simulation.group().machines().stream()
-                .flatMap(machine -> machine.process().stream())
+        List<BrokerProcess> replicas = replicas()
                 .filter(replica -> replica.log().appliedIndex() == lastCheckedAppliedIndex)
                 .toList();
-        if (simulation.script().logBytesMax() < Integer.MAX_VALUE
-                && simulation.time().millis() >= lastReadMillis + READ_INTERVAL_MILLIS) {
-            lastReadMillis = simulation.time().millis();
-            replicas.forEach(this::readAllQueues);
+        if (leader.state().queues().trimCount() > 0) {
+            for (TopicView topic : leader.state().topics().all()) {
+                simulation
+                        .checker()
+                        .retention()
+                        .checkStartOffsets(
+                                topic.name(),
+                                replicas.stream()
+                                        .map(replica -> startOffsetsOf(replica, topic))
+                                        .toList());
+            }
         }
         if (leader.state().features().isOn(Feature.DELETION_COUNTS)) {
             List<BrokerProcess> counting = leader.state().queues().trimCount() == 0 ? List.of(leader) : replicas;
             for (TopicView topic : leader.state().topics().all()) {
-                if (!topic.name().equals(FloodProducer.TOPIC)) {
+                if (!FloodProducer.sendsTo(topic.name())) {
                     simulation
                             .checker()
                             .onDeletionCountsReported(
@@ -225,6 +282,12 @@ final class OffsetObserver {
                 }
             }
         }
+    }
+
+    private static List<Long> startOffsetsOf(BrokerProcess replica, TopicView topic) {
+        return IntStream.range(0, topic.queueCount())
+                .mapToObj(queueId -> replica.state().queues().minOffset(topic.topicId(), queueId))
+                .toList();
     }
 
     private static DeletionChecker.Counts deletionCounts(BrokerProcess replica, TopicView topic) {
@@ -240,20 +303,33 @@ final class OffsetObserver {
         return new DeletionChecker.Counts(progress.messagesDeletedWithoutConsumerGroup(topic.topicId()), byGroup);
     }
 
-    /** Reads all queues on a replica, because clients notice a missing message only while that replica leads. */
-    private void readAllQueues(BrokerProcess replica) {
+    /**
+     * Reads the queues on a replica, because clients notice a missing message only while that replica leads.
+     *
+     * @param withFloods whether to read the topics of {@link FloodProducer} too, which takes long
+     */
+    void readQueues(BrokerProcess replica, boolean withFloods) {
+        QueueIndex queues = replica.state().queues();
         for (TopicView topic : replica.state().topics().all()) {
-            for (int queueId = 0;
-                    queueId < topic.queueCount() && !topic.name().equals(FloodProducer.TOPIC);
-                    queueId++) {
-                long end = replica.state().queues().maxOffset(topic.topicId(), queueId);
-                List<String> ids = read(replica, topic.topicId(), queueId, 0, end).stream()
-                        .map(OffsetObserver::idOf)
-                        .toList();
+            boolean isRead = withFloods || !FloodProducer.sendsTo(topic.name());
+            for (int queueId = 0; isRead && queueId < topic.queueCount(); queueId++) {
+                long start = queues.minOffset(topic.topicId(), queueId);
+                long end = queues.maxOffset(topic.topicId(), queueId);
+                Map<Long, String> idsByOffset = new TreeMap<>();
+                read(replica, topic.topicId(), queueId, start, end)
+                        .forEach(stored -> idsByOffset.put(stored.offset(), idOf(stored)));
+                // The read itself may have found a damaged file.
+                long wantedEnd = replica.log().isBackfilling() ? start + idsByOffset.size() : end;
                 simulation
                         .checker()
-                        .reserves()
-                        .checkMessagesReadableOnReplica(replica.machine().id().toString(), topic.name(), queueId, ids);
+                        .retention()
+                        .checkRead(
+                                replica.machine().id().toString(),
+                                topic.name(),
+                                queueId,
+                                start,
+                                wantedEnd,
+                                idsByOffset);
             }
         }
     }

@@ -8,6 +8,7 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
+import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.ScrubStatus;
@@ -95,9 +96,18 @@ final class ReplicaLog implements RaftNode {
         return process.isAlive();
     }
 
-    /** How full it is. */
+    /** Returns the part of the storage limit that the log and the history files use. */
     double usedFraction() {
-        return (double) status().logBytes() / process.logBytesMax();
+        return (double) (logBytes() + process.state().localHistory().sizeBytes()) / process.logBytesMax();
+    }
+
+    private long logBytes() {
+        return group.bytesUpTo(appliedIndex) - group.bytesUpTo(firstIndex - 1);
+    }
+
+    /** Returns whether this replica knows that it lacks a live history file. */
+    boolean isBackfilling() {
+        return !process.state().localHistory().isComplete();
     }
 
     boolean isLeader() {
@@ -333,7 +343,12 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public RaftStatus status() {
-        long logBytes = group.bytesUpTo(appliedIndex) - group.bytesUpTo(firstIndex - 1);
+        List<PeerStatus> peers = new ArrayList<>();
+        for (Machine peer : group.machines()) {
+            if (isLeader() && !peer.id().equals(machine().id())) {
+                peers.add(statusOf(peer));
+            }
+        }
         return new RaftStatus(
                 machine().id(),
                 storeIdOf(machine().id()),
@@ -349,15 +364,41 @@ final class ReplicaLog implements RaftNode {
                 commitIndex,
                 commitIndex,
                 appliedIndex,
-                logBytes,
+                logBytes(),
                 0,
-                List.of(),
+                peers,
                 List.of(),
                 false,
                 rejectsWrites,
-                false,
+                isBackfilling(),
                 Optional.empty(),
                 Optional.empty());
+    }
+
+    private PeerStatus statusOf(Machine peer) {
+        Optional<ReplicaLog> log = respondingProcess(peer.id()).map(BrokerProcess::log);
+        long matchIndex = log.map(other -> other.commitIndex).orElse(0L);
+        return new PeerStatus(
+                peer.id(),
+                matchIndex,
+                matchIndex + 1,
+                0,
+                "REPLICATE",
+                log.isPresent(),
+                PeerStatus.MemberRole.VOTER,
+                log.map(ReplicaLog::appliedIndex).orElse(0L),
+                log.isPresent(),
+                false,
+                log.filter(ReplicaLog::isBackfilling).isPresent(),
+                log.isEmpty(),
+                0,
+                true);
+    }
+
+    private Optional<BrokerProcess> respondingProcess(ReplicaId peer) {
+        return process.simulation()
+                .reachableProcess(machine(), peer)
+                .filter(other -> !other.machine().isPaused());
     }
 
     private static UUID storeIdOf(ReplicaId id) {
@@ -398,9 +439,7 @@ final class ReplicaLog implements RaftNode {
     public CompletableFuture<Optional<ByteBuffer>> readPeerFile(
             ReplicaId peer, String name, long position, int length) {
         CompletableFuture<Optional<ByteBuffer>> response = new CompletableFuture<>();
-        Optional<BrokerProcess> source = process.simulation()
-                .reachableProcess(machine(), peer)
-                .filter(other -> !other.machine().isPaused());
+        Optional<BrokerProcess> source = respondingProcess(peer);
         Optional<ByteBuffer> bytes =
                 source.flatMap(other -> other.state().machine().sharedFiles().readForPeer(name, position, length));
         process.runAfter(2 * group.networkDelayNanos(), () -> {

@@ -2,25 +2,32 @@ package io.argosy.broker.simulation.leader;
 
 import io.argosy.broker.simulation.checker.ChosenIdChecker;
 import io.argosy.broker.simulation.checker.SentMessage;
+import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MessagePolicy;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a seed draws before anything runs: the shape of the group's topics and consumers, and a list of numbered steps.
  * Each step has dice of its own, so that one can be left out without a change of what the others draw.
  *
  * @param enabledSteps steps that happen; empty for all
+ * @param retentionPlans by topic, the settings that differ from {@code retention}
  */
 record Script(
         long seed,
@@ -30,6 +37,7 @@ record Script(
         List<Step> steps,
         long durationMillis,
         Duration retention,
+        Map<String, RetentionPlan> retentionPlans,
         long logBytesMax) {
 
     /** Seeds that differ by a multiple of this number have the same theme, first feature level and kind of producer. */
@@ -78,9 +86,15 @@ record Script(
         BACKUP(40),
         /**
          * One topic fills the log five times, while consumers of quiet topics are stopped. Leaders fail while they save
-         * messages, all replicas lose power, and replicas install snapshots.
+         * messages, all replicas lose power, and replicas install snapshots. The feature level is the last one that
+         * saves messages, and usually rises.
          */
         FLOOD(12),
+        /**
+         * As {@link #FLOOD}, with history files from the start. Topics keep messages forever or up to a size, operators
+         * truncate them, faults interrupt every step of a job, and files are damaged.
+         */
+        HISTORY(12),
         /** Consumers start late on the backlog of a priority topic. */
         PRIORITY(20),
         /** Messages have a time to live, and consumers start late. */
@@ -102,6 +116,10 @@ record Script(
             return this == PRIORITY || this == EXPIRY || this == CHOSEN_IDS || this == KAFKA;
         }
 
+        boolean hasFlood() {
+            return this == FLOOD || this == HISTORY;
+        }
+
         /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
         static Scenario of(long seed) {
             if (seed % 32 == 6) {
@@ -112,6 +130,9 @@ record Script(
             }
             if (seed % 32 == 12) {
                 return FLOOD;
+            }
+            if (seed % 32 == 5) {
+                return HISTORY;
             }
             if (seed % 32 == 26) {
                 return PRIORITY;
@@ -199,6 +220,12 @@ record Script(
             boolean backsOffWhenAllDeliveriesFail,
             Optional<Duration> ackTimeout) {}
 
+    record RetentionPlan(Duration period, long queueBytesMax) {
+        boolean isForever() {
+            return period.equals(TopicLimits.RETENTION_FOREVER);
+        }
+    }
+
     /** Something that a client, an operator or the world does. */
     record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}
 
@@ -207,17 +234,33 @@ record Script(
     }
 
     Script withSteps(Set<Integer> steps) {
-        return new Script(seed, Optional.of(steps), topics, groups, this.steps, durationMillis, retention, logBytesMax);
+        return new Script(
+                seed,
+                Optional.of(steps),
+                topics,
+                groups,
+                this.steps,
+                durationMillis,
+                retention,
+                retentionPlans,
+                logBytesMax);
     }
 
     /**
      * Every seventh group begins with an older replica, so that messages wait in rows of their own; not those whose
-     * theme needs the newest level.
+     * theme needs a newer level. Another seventh of the themes about trims begins without history files.
      */
     static int initialFeatureLevel(long seed) {
-        boolean mayBeOlder = !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.FLOOD)
-                        .contains(Scenario.of(seed))
-                && !Scenario.of(seed).hasRestore();
+        Scenario scenario = Scenario.of(seed);
+        if (scenario == Scenario.FLOOD
+                || (seed % 7 == 1
+                        && EnumSet.of(Scenario.SMALL_LOG, Scenario.BACKUP, Scenario.DAYS, Scenario.MISTAKES)
+                                .contains(scenario))) {
+            return Feature.HISTORY_FILES.level() - 1;
+        }
+        boolean mayBeOlder = !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.HISTORY)
+                        .contains(scenario)
+                && !scenario.hasRestore();
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
@@ -231,7 +274,7 @@ record Script(
     }
 
     boolean hasFloodProducer() {
-        return Scenario.of(seed) == Scenario.FLOOD;
+        return Scenario.of(seed).hasFlood();
     }
 
     /** Returns the number of bytes that producers add to each body, so that some backlogs exceed their share. */
@@ -282,6 +325,7 @@ record Script(
         private final List<Step> steps = new ArrayList<>();
         private final List<TopicPlan> topics = new ArrayList<>();
         private final List<GroupPlan> groups = new ArrayList<>();
+        private final Map<String, RetentionPlan> retentionPlans = new TreeMap<>();
         private int messageCount;
 
         Generator(long seed) {
@@ -291,7 +335,7 @@ record Script(
                 case LONG -> LONG_RUN_MILLIS;
                 case OUTAGE -> OUTAGE_MILLIS;
                 case LEASES -> LEASE_SCENARIO_DURATION_MILLIS;
-                case FLOOD -> FLOOD_SCENARIO_DURATION_MILLIS;
+                case FLOOD, HISTORY -> FLOOD_SCENARIO_DURATION_MILLIS;
                 case CHOSEN_IDS -> 2 * DEFAULT_RUN_MILLIS;
                 case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
@@ -315,7 +359,7 @@ record Script(
                     addSingleTopicAndGroup(false);
                 case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
                 case REDRIVE -> addSingleTopicAndGroup(true);
-                case FLOOD -> addLowTrafficTopics();
+                case FLOOD, HISTORY -> addLowTrafficTopics();
                 case PRIORITY -> {
                     topics.add(new TopicPlan("t1", TopicType.PRIORITY, 2 + random.nextInt(3), MessagePolicy.NONE));
                     addGroup("g1", 3, false);
@@ -337,7 +381,7 @@ record Script(
                 }
             }
             addConsumers();
-            if (scenario == Scenario.FLOOD) {
+            if (scenario.hasFlood()) {
                 // Added after the consumers were drawn, so that it has no consumer group.
                 topics.add(new TopicPlan("t3", false, 1 + random.nextInt(2), true));
                 addFlood();
@@ -371,7 +415,7 @@ record Script(
             if (scenario == Scenario.BACKUP && random.nextInt(3) > 0) {
                 logBytesMax = 16_000L + random.nextInt(16_000);
             }
-            if (scenario == Scenario.FLOOD) {
+            if (scenario.hasFlood()) {
                 logBytesMax = 250_000L + random.nextInt(100_000);
             }
             if (scenario != Scenario.OUTAGE && random.nextInt(3) == 0) {
@@ -389,10 +433,7 @@ record Script(
                         (simulation, random) -> simulation.startPullConsumer("L1", topic, random));
             }
             if (initialFeatureLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
-                addStep(
-                        randomTime(),
-                        "the feature level rises",
-                        (simulation, random) -> simulation.raiseFeatureLevel());
+                addUpgrade();
             }
             if (scenario == Scenario.STALE_LEADER && random.nextBoolean()) {
                 addDeposedLeaderSteps();
@@ -406,10 +447,32 @@ record Script(
             if (scenario.hasRestore()) {
                 addKillTrimAndRestore();
             }
+            if (scenario == Scenario.HISTORY) {
+                addRetentionPlans(logBytesMax);
+                addStorageFaults();
+            }
+            if ((scenario == Scenario.SMALL_LOG || scenario == Scenario.BACKUP)
+                    && initialFeatureLevel(seed) >= Feature.HISTORY_FILES.level()
+                    && random.nextBoolean()) {
+                retentionPlans.put("t1", new RetentionPlan(randomLongRetention(), RetentionSizeLimit.UNLIMITED));
+                addJobFaults(2);
+            }
+            if (scenario.hasFlood() || scenario == Scenario.SMALL_LOG || scenario == Scenario.NONE) {
+                addTruncations();
+            }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention =
                     scenario == Scenario.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
-            return new Script(seed, Optional.empty(), topics, groups, steps, durationMillis, retention, logBytesMax);
+            return new Script(
+                    seed,
+                    Optional.empty(),
+                    topics,
+                    groups,
+                    steps,
+                    durationMillis,
+                    retention,
+                    retentionPlans,
+                    logBytesMax);
         }
 
         /** One topic and one group. */
@@ -428,7 +491,10 @@ record Script(
         }
 
         private void addFlood() {
-            addStep(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
+            addStep(
+                    0,
+                    "a producer floods the log",
+                    (simulation, random) -> new FloodProducer(simulation, FloodProducer.TOPIC, 5, random).start());
             long stopMillis = 4_000 + random.nextLong(FLOOD_SCENARIO_DURATION_MILLIS / 2);
             addStep(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
             if (random.nextBoolean()) {
@@ -437,11 +503,8 @@ record Script(
                         "the consumers begin again",
                         (simulation, random) -> simulation.startConsumers());
             }
-            for (int i = random.nextInt(4); i > 0; i--) {
-                addStep(
-                        randomFaultTime(),
-                        "a fault interrupts the next saving",
-                        (simulation, random) -> simulation.interruptUnreadMessageSave(random));
+            for (int i = scenario == Scenario.FLOOD ? random.nextInt(4) : 0; i > 0; i--) {
+                addInterruption(randomFaultTime(), Command.Kind.SAVE);
             }
             if (random.nextBoolean()) {
                 addStep(
@@ -463,8 +526,100 @@ record Script(
             }
         }
 
+        /** During a flood, the level rises once messages are saved, and faults interrupt their migration. */
+        private void addUpgrade() {
+            long atMillis =
+                    scenario.hasFlood() ? 20_000 + random.nextLong(FLOOD_FAULT_PHASE_MILLIS - 20_000) : randomTime();
+            addStep(atMillis, "the feature level rises", (simulation, random) -> simulation.raiseFeatureLevel());
+            if (scenario.hasFlood()) {
+                Stream.concat(StorageFaults.JOB_COMMANDS.stream(), Stream.of(Command.Kind.RELEASE_SAVED))
+                        .filter(any -> random.nextInt(3) == 0)
+                        .forEach(kind -> addInterruption(atMillis, kind));
+            }
+        }
+
+        /** With a size limit on the flood, all retained messages usually fit, although the log is replaced five times. */
+        private void addRetentionPlans(long limitBytes) {
+            long unlimited = RetentionSizeLimit.UNLIMITED;
+            retentionPlans.put("t3", new RetentionPlan(TopicLimits.RETENTION_FOREVER, unlimited));
+            retentionPlans.put(FloodProducer.ARCHIVE_TOPIC, new RetentionPlan(randomLongRetention(), unlimited));
+            if (random.nextBoolean()) {
+                retentionPlans.put(
+                        "t1",
+                        new RetentionPlan(
+                                randomLongRetention(),
+                                random.nextBoolean() ? unlimited : 500 + random.nextLong(4_000)));
+            }
+            if (random.nextBoolean()) {
+                retentionPlans.put(
+                        FloodProducer.TOPIC,
+                        new RetentionPlan(
+                                Duration.ofDays(random.nextBoolean() ? 3 : 30), limitBytes / (4 + random.nextInt(12))));
+            }
+            double limitFraction = 0.05 + random.nextDouble(0.25);
+            addStep(
+                    0,
+                    "a producer fills the archive",
+                    (simulation, random) ->
+                            new FloodProducer(simulation, FloodProducer.ARCHIVE_TOPIC, limitFraction, random).start());
+        }
+
+        private Duration randomLongRetention() {
+            return random.nextBoolean() ? TopicLimits.RETENTION_FOREVER : Duration.ofDays(30);
+        }
+
+        private void addStorageFaults() {
+            addJobFaults(1 + random.nextInt(5));
+            for (int i = random.nextInt(3); i > 0; i--) {
+                addStep(
+                        randomFaultTime(),
+                        "a disk operation is interrupted",
+                        (simulation, random) -> simulation.storageFaults().interruptDiskOperation(random));
+            }
+            // The first files are written after about 15 seconds.
+            for (int i = random.nextInt(4); i > 0; i--) {
+                addStep(
+                        15_000 + randomFaultTime(),
+                        "history files are damaged",
+                        (simulation, random) -> simulation.storageFaults().damageFiles(random));
+            }
+            if (random.nextInt(3) == 0) {
+                addStep(
+                        randomFaultTime(),
+                        "a disk is full",
+                        (simulation, random) -> simulation.storageFaults().fillDisk(random));
+            }
+        }
+
+        private void addJobFaults(int count) {
+            for (int i = 0; i < count; i++) {
+                addInterruption(
+                        randomFaultTime(),
+                        StorageFaults.JOB_COMMANDS.get(random.nextInt(StorageFaults.JOB_COMMANDS.size())));
+            }
+        }
+
+        private void addInterruption(long atMillis, Command.Kind kind) {
+            addStep(
+                    atMillis,
+                    "a fault interrupts the next " + kind,
+                    (simulation, random) -> simulation.storageFaults().interruptNext(kind, random));
+        }
+
+        private void addTruncations() {
+            for (int i = random.nextInt(scenario == Scenario.HISTORY ? 4 : 2); i > 0; i--) {
+                String topic = scenario == Scenario.HISTORY && random.nextBoolean()
+                        ? FloodProducer.ARCHIVE_TOPIC
+                        : topics.get(random.nextInt(topics.size())).name;
+                addStep(
+                        randomTime(),
+                        "an operator truncates " + topic,
+                        (simulation, random) -> simulation.truncate(topic, random));
+            }
+        }
+
         private long randomFaultTime() {
-            return scenario == Scenario.FLOOD ? random.nextLong(FLOOD_FAULT_PHASE_MILLIS) : randomTime();
+            return scenario.hasFlood() ? random.nextLong(FLOOD_FAULT_PHASE_MILLIS) : randomTime();
         }
 
         private void addGroup(String name, int attempts, boolean latest) {
@@ -524,14 +679,14 @@ record Script(
                                                                     simulation,
                                                                     called,
                                                                     group.name,
-                                                                    java.util.Map.of(topic.name, tags),
+                                                                    Map.of(topic.name, tags),
                                                                     work,
                                                                     more)
                                                             : new PushConsumer(
                                                                     simulation,
                                                                     called,
                                                                     group.name,
-                                                                    java.util.Map.of(topic.name, tags),
+                                                                    Map.of(topic.name, tags),
                                                                     language,
                                                                     work,
                                                                     more)
@@ -539,7 +694,7 @@ record Script(
                                                             simulation,
                                                             called,
                                                             group.name,
-                                                            java.util.Map.of(topic.name, tags),
+                                                            Map.of(topic.name, tags),
                                                             batch,
                                                             Math.min(work, 1_000),
                                                             more))
@@ -612,8 +767,7 @@ record Script(
                     "D1 begins",
                     (simulation, random) -> simulation.startConsumer(
                             "D1",
-                            (name, own) ->
-                                    new SimpleConsumer(simulation, name, "g2", java.util.Map.of("t2", "*"), 1, 1, own),
+                            (name, own) -> new SimpleConsumer(simulation, name, "g2", Map.of("t2", "*"), 1, 1, own),
                             random));
         }
 
@@ -704,10 +858,10 @@ record Script(
         }
 
         private void addSendSteps() {
-            int count = (scenario == Scenario.FLOOD ? 40 : 5) + random.nextInt(60);
+            int count = (scenario.hasFlood() ? 40 : 5) + random.nextInt(60);
             String harmful = scenario == Scenario.LEASES
                     ? BrokerSimulation.SLOW_MESSAGE_ID_SUFFIX
-                    : scenario == Scenario.FLOOD || scenario == Scenario.PRIORITY
+                    : scenario.hasFlood() || scenario == Scenario.PRIORITY
                             ? BrokerSimulation.FAILING_MESSAGE_ID_SUFFIX
                             : BrokerSimulation.CRASHING_MESSAGE_ID_SUFFIX;
             boolean ends = scenario == Scenario.TRANSACTIONS
