@@ -9,6 +9,7 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.SharedFiles;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.storage.DiskReplicaStore;
@@ -42,6 +43,7 @@ class DiskScrubberTest {
     private DiskReplicaStore store = openStore();
     private long nowNanos = 77;
     private int corruptionReports;
+    private List<String> corruptSharedFiles = List.of();
 
     private DiskReplicaStore openStore() {
         try {
@@ -66,6 +68,17 @@ class DiskScrubberTest {
     }
 
     private final class State implements StateMachine {
+
+        @Override
+        public SharedFiles sharedFiles() {
+            return new SharedFiles() {
+                @Override
+                public List<String> corruptFiles() {
+                    return corruptSharedFiles;
+                }
+            };
+        }
+
         @Override
         public long durableAppliedIndex() {
             return 0;
@@ -341,5 +354,21 @@ class DiskScrubberTest {
         assertThat(store.log().corruptRanges()).isNotEmpty();
         assertThat(store.log().corruptRanges().get(0).file()).isEqualTo(SEALED_SEGMENT);
         assertThat(store.log().read(2, 1)).hasSize(1);
+    }
+
+    @Test
+    void corruptSharedFilesAreCountedOnceAndLeftToTheApplication() throws IOException {
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
+        corruptSharedFiles = List.of("history/a", "history/b");
+        runScrubs(scrub, 2);
+        assertThat(scrub.status().corruptCount()).isEqualTo(2);
+
+        corruptSharedFiles = List.of("history/b");
+        scrub.step(nowNanos);
+
+        assertThat(scrub.status().corruptCount()).isEqualTo(2);
+        assertThat(scrub.status().repairedCount()).isEqualTo(1);
+        assertThat(scrub.status().openIssues()).singleElement().asString().contains("history/b");
+        assertThat(corruptionReports).isZero();
     }
 }

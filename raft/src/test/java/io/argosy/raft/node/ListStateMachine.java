@@ -2,6 +2,7 @@ package io.argosy.raft.node;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.SharedFiles;
 import io.argosy.raft.StateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Keeps every command in a list; only {@link #makeDurable} makes them durable. */
 final class ListStateMachine implements StateMachine {
@@ -20,6 +22,7 @@ final class ListStateMachine implements StateMachine {
     private volatile long durableIndex;
     private volatile long firstNeededIndex = Long.MAX_VALUE;
     private volatile boolean diskFull;
+    private volatile String sharedFile = "content";
     private final List<String> rejectedBatches = new ArrayList<>();
 
     /** Entries from the index on are still referred to. */
@@ -121,5 +124,27 @@ final class ListStateMachine implements StateMachine {
     synchronized void makeDurable() {
         durableIndex = appliedIndex;
         durableCommands = List.copyOf(commands);
+    }
+
+    /** Sets the content of the only shared file, "file". The replica is incomplete while it is empty. */
+    void setSharedFile(String content) {
+        sharedFile = content;
+    }
+
+    @Override
+    public SharedFiles sharedFiles() {
+        return new SharedFiles() {
+            @Override
+            public boolean isComplete() {
+                return !sharedFile.isEmpty();
+            }
+
+            @Override
+            public Optional<ByteBuffer> readForPeer(String name, long position, int length) {
+                return Optional.of(sharedFile)
+                        .filter(content -> name.equals("file") && !content.isEmpty())
+                        .map(content -> StandardCharsets.UTF_8.encode(content).slice((int) position, length));
+            }
+        };
     }
 }

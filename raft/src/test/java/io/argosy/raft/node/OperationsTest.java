@@ -11,6 +11,8 @@ import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.AdminOperations;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -209,6 +211,53 @@ class OperationsTest {
             awaitBackfilling(replicas, leader, backfilling, false);
             awaitSuccess(replicas, o -> o.transferLeadership(Optional.of(id(backfilling))));
             awaitSuccess(replicas, o -> o.remove(id(other)));
+        }
+    }
+
+    @Test
+    void replicaThatLacksASharedFileIsBackfillingAndReadsItFromAPeer() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
+            replicas.commit("first");
+            int leader = replicas.leader();
+            int lacking = replicas.follower();
+            for (int number : replicas.runningIds()) {
+                replicas.stateMachine(number).retainFrom(1);
+            }
+            replicas.stateMachine(lacking).setSharedFile("");
+            awaitBackfilling(replicas, leader, lacking, true);
+
+            assertThat(rejectionReasonOf(replicas, o -> o.transferLeadership(Optional.of(id(lacking)))))
+                    .isEqualTo(Reason.HOLLOW);
+            assertThat(replicas.node(leader)
+                            .readPeerFile(id(lacking), "file", 0, 0)
+                            .join())
+                    .isEmpty();
+            RaftServer node = replicas.node(lacking);
+            assertThat(node.readPeerFile(id(leader), "file", 0, 0).join()).contains(ByteBuffer.allocate(0));
+            assertThat(node.readPeerFile(id(leader), "file", 3, 4).join())
+                    .contains(StandardCharsets.UTF_8.encode("tent"));
+
+            replicas.stateMachine(lacking).setSharedFile("content");
+            awaitBackfilling(replicas, leader, lacking, false);
+            awaitSuccess(replicas, o -> o.transferLeadership(Optional.of(id(lacking))));
+        }
+    }
+
+    /** Otherwise one file that is corrupt everywhere would stop all topics. */
+    @Test
+    void groupElectsALeaderEvenIfEveryReplicaLacksASharedFile() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
+            replicas.commit("first");
+            int leader = replicas.leader();
+            for (int number : replicas.runningIds()) {
+                replicas.stateMachine(number).retainFrom(1);
+                replicas.stateMachine(number).setSharedFile("");
+            }
+            awaitBackfilling(replicas, leader, replicas.follower(), true);
+
+            replicas.stop(leader);
+
+            assertThat(replicas.commit("second").index()).isPositive();
         }
     }
 

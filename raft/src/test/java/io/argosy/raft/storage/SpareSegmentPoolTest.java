@@ -167,6 +167,22 @@ class SpareSegmentPoolTest {
                 .isTrue();
     }
 
+    @Test
+    void byteLimitReleasesEvenTheLastSpareFile() throws IOException {
+        try (DiskReplicaStore store = openAndRecycleSegments()) {
+            store.log().limitSpareSegments(store.log().spareSegmentBytes());
+            store.runMaintenance();
+            assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).hasSize(1);
+
+            store.log().limitSpareSegments(-1);
+            store.runMaintenance();
+            store.runMaintenance();
+
+            assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).isEmpty();
+            assertLogIntact(store);
+        }
+    }
+
     private long spareBytesOnDisk() {
         return filesWithSuffix(SpareSegmentPool.SUFFIX).stream()
                 .mapToLong(name -> disk.content(DIRECTORY.resolve(name)).length)
