@@ -3,6 +3,8 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
@@ -15,6 +17,8 @@ import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.MessageRowCursor;
+import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.broker.state.topic.TopicView;
@@ -43,6 +47,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -72,7 +77,7 @@ final class GoldenDataDirectoriesTest {
         LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
         LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
-        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2026-12-31T04:30:00Z");
+        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2026-12-31T18:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -356,6 +361,58 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
+    void featureLevel21DataKeepsStartOffsetsHistoryFilesAndRetentionSettings() throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21, 2)) {
+            List<String> view = replica.dumpState();
+            ReplicatedState state = replica.replicated();
+            TopicView topic = state.topics().topic(GoldenLevel21Features.TOPIC).orElseThrow();
+
+            assertThat(topic.retainsForever()).isTrue();
+            assertThat(topic.sizeLimit()).isEqualTo(GoldenLevel21Features.SIZE_LIMIT);
+            assertThat(state.queues().storedStartOffset(topic.topicId(), 0)).isOne();
+            assertThat(NamespaceReserves.of(state.settings().current().orElseThrow())
+                            .storageLimits())
+                    .containsValue(GoldenLevel21Features.STORAGE_LIMIT_BYTES);
+            int bookings = state.topics()
+                    .topic(GoldenLevel16Features.TOPIC)
+                    .orElseThrow()
+                    .topicId();
+            assertThat(state.history().endOffset(bookings, 0)).isEqualTo(3);
+            assertThat(state.savedMessages().queues()).isEmpty();
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message bookings"))
+                    .hasSize(2);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(value = GoldenVersion.class, from = "LEVEL_16", to = "LEVEL_20_WITH_BACKUP")
+    void savedMessagesOfAnEarlierReleaseMoveToHistoryFilesAndAllMessagesStayReadable(GoldenVersion written)
+            throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(written, 2)) {
+            LeaderFixture leader = replica.asLeader();
+            leader.nowMillis.set(written.reopenedAt.toEpochMilli());
+            List<List<StoredMessage>> before = messagesByQueue(leader);
+            assertThat(leader.state.savedMessages().queues()).isNotEmpty();
+
+            leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
+            TrimFixture.checkAsTheBrokerDoes(leader.retention(1 << 30, 1 << 20, (losses, full, then) -> then.run()));
+
+            assertThat(leader.state.savedMessages().queues()).isEmpty();
+            assertThat(messagesByQueue(leader)).isEqualTo(before);
+            TrimFixture.moveAndTrimWholeLog(leader);
+            assertThat(messagesByQueue(leader)).isEqualTo(before);
+        }
+    }
+
+    private static List<List<StoredMessage>> messagesByQueue(LeaderFixture leader) {
+        return leader.topics.allIncludingDeleted().stream()
+                .flatMap(topic -> IntStream.range(0, topic.queueCount())
+                        .mapToObj(queueId -> leader.messages(topic.topicId(), queueId)))
+                .toList();
+    }
+
+    @Test
     void featureLevel20DataKeepsKeylessMarksTheDirectoryAndOnlyTheMembersOfItsEpoch() throws Exception {
         try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_20, 1)) {
             var groups = replica.replicated().consumerGroups();
@@ -400,8 +457,13 @@ final class GoldenDataDirectoriesTest {
                 .isEqualTo(1000);
         assertThat(state.queues().rangeAt(topicId, 0, 1).orElseThrow().highestRecordTimeSoFarMillis())
                 .isEqualTo(5000);
-        var saved = state.savedMessages().read(topicId, 0, 0, 1, 1).get(0).payload();
-        assertThat(MessageEntry.of(saved).recordBatch().orElseThrow().bytes()).isEqualTo(sent.bytes());
+        var first = state.queues().rangeAt(topicId, 0, 0).orElseThrow();
+        var copy = new MessageRowCursor(state.queues(), topicId, 0, List.of(first), 1).rowOf(first);
+        assertThat(MessageEntry.of(copy.orElseThrow().payload())
+                        .recordBatch()
+                        .orElseThrow()
+                        .bytes())
+                .isEqualTo(sent.bytes());
 
         int dlqId = state.topics().topic("%DLQ%counters").orElseThrow().topicId();
         var range = state.queues().rangeAt(dlqId, 0, 0).orElseThrow();

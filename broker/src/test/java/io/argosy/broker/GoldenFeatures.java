@@ -188,6 +188,7 @@ final class GoldenFeatures {
                 .addGrants(grant("*", GrantedAction.GRANTED_ACTION_DESCRIBE, "cluster"))
                 .addNamespaces("harbour")
                 .putNamespaceReserves("harbour", GoldenLevel16Features.RESERVE_BYTES)
+                .putNamespaceStorageLimits("harbour", GoldenLevel21Features.STORAGE_LIMIT_BYTES)
                 .build();
         SettingsStamp stamp = SettingsStamp.newBuilder()
                 .setClusterId(ByteString.copyFrom(new byte[16]))

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.log.HistoryDirectory;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -161,7 +163,7 @@ final class GoldenWriter {
             new GoldenLevel18Features(writer, cluster).writeSampleData();
             new GoldenLevel19Features(writer, cluster).writeSampleData();
             new GoldenLevel20Features(writer, cluster).writeSampleData();
-            new GoldenLevel21Features(writer).writeSampleData();
+            new GoldenLevel21Features(writer, cluster).writeSampleData();
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
@@ -356,6 +358,15 @@ final class GoldenWriter {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    boolean hasHistoryFile(int id) {
+        String[] names = LocalCluster.dataDir(directory, id)
+                .resolve(HistoryDirectory.NAME)
+                .toFile()
+                .list();
+        return names != null
+                && Stream.of(names).anyMatch(name -> HistoryFileName.parse(name).isPresent());
     }
 
     void commit(Command command) throws Exception {

@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.audit.AuditLog;
@@ -50,18 +51,20 @@ final class StoppedReplica implements AutoCloseable {
     private final RocksStateStore state;
     private final ReplicatedState replicated;
 
-    private StoppedReplica(DiskReplicaStore store, RocksStateStore state) {
+    private StoppedReplica(DiskReplicaStore store, RocksStateStore state, HistoryDirectory files) {
         this.store = store;
         this.state = state;
-        this.replicated = ReplicatedState.of(state);
+        this.replicated = ReplicatedState.of(state, files);
     }
 
     /** A snapshot that waits in the folder is taken over. */
     static StoppedReplica open(Path directory, RaftConfig.StorageConfig config) throws IOException {
         DiskReplicaStore store = DiskReplicaStore.openWithoutMaintenanceThread(
                 new FileSystemDisk(), directory, config, UUID::randomUUID);
-        StoppedReplica replica =
-                new StoppedReplica(store, RocksStateStore.open(directory.resolve("state"), STATE_MEMORY_BYTES));
+        StoppedReplica replica = new StoppedReplica(
+                store,
+                RocksStateStore.open(directory.resolve("state"), STATE_MEMORY_BYTES),
+                HistoryDirectory.open(new FileSystemDisk(), directory));
         if (store.publishedSnapshot().isPresent()) {
             replica.replicated.machine().restore(store.snapshotDirectory());
         }
@@ -80,6 +83,11 @@ final class StoppedReplica implements AutoCloseable {
                 .machine()
                 .apply(List.of(LogEntry.of(
                         state.appliedIndex() + 1, term, EntryType.COMMAND, payload, LogEntry.crcOf(payload))));
+    }
+
+    /** Returns a leader with this state and log, and with no history files yet. Do not use this replica's own state then. */
+    LeaderFixture asLeader() throws IOException {
+        return new LeaderFixture(state, entries());
     }
 
     boolean hasSnapshot() {
@@ -214,8 +222,7 @@ final class StoppedReplica implements AutoCloseable {
                 + " to " + queues.maxOffset(topic.topicId(), queueId));
         List<ConsecutiveMessageRange> here = new ArrayList<>();
         for (ConsecutiveMessageRange range : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
-            if (range.logIndex() >= store.log().firstIndex()
-                    || replicated.savedMessages().contains(topic.topicId(), queueId, range.baseOffset())) {
+            if (range.logIndex() >= store.log().firstIndex() || queues.isCopied(topic.topicId(), queueId, range)) {
                 here.add(range);
             } else { // after a snapshot, until the older log is fetched
                 lines.add("only others have " + topic.name() + "/" + queueId + " " + range);

@@ -84,7 +84,7 @@ public final class TrimFixture {
     }
 
     /** Checks retention, and repeats that whenever the broker would do so at once. */
-    static void checkAsTheBrokerDoes(LogRetention retention) {
+    public static void checkAsTheBrokerDoes(LogRetention retention) {
         AtomicBoolean requested = new AtomicBoolean(true);
         retention.setCheckRequester(() -> requested.set(true));
         for (int checks = 0; requested.getAndSet(false) || retention.isDeletingSegments(); checks++) {
