@@ -9,17 +9,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
-import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.cli.Run;
 import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
-import io.argosy.raft.LogEntry;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,11 +78,7 @@ class HistoryRestoreTest {
             moveWholeLog(primary);
             expected.put(timeBetweenRequests(), orders);
             List<Path> files = historyFiles(primary);
-            ByteBuffer truncation = new DeleteBefore(
-                            timeBetweenRequests().toEpochMilli(),
-                            List.of(new DeleteBefore.StartOffset(1, 0, orders.size())))
-                    .encode();
-            primary.broker(primary.leader()).node().propose(truncation, LogEntry.crcOf(truncation), result -> {});
+            primary.runOk("topic truncate orders --yes");
             Map<Position, String> later = primary.sendOrders("later-", 5);
             moveWholeLog(primary);
             floodUntil(primary, () -> files.stream().noneMatch(Files::exists));

@@ -18,8 +18,6 @@ import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Producer;
-import io.argosy.client.PullConsumer;
-import io.argosy.client.QueueRef;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
@@ -144,25 +142,21 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void unreadMessagesKeptPastRetentionReachTheStandbyAndItsBackup() throws Exception {
+    void unreadMessagesKeptPastATrimReachTheStandbyAndItsBackup() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
             primary.createGroupsWithBackup().runOk("topic create invoices --queues 1");
             standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Map<Position, String> unread;
             try (ArgosyClient client = primary.client();
-                    Producer producer = uncompressedProducer(client);
-                    PullConsumer billing = client.pullConsumer("billing").build()) {
+                    Producer producer = uncompressedProducer(client)) {
                 unread = send(producer, "invoices", "invoice-", 20, 10_000);
                 var leaderLog = primary.broker(primary.leader()).node();
                 long lastInvoiceIndex = leaderLog.status().appliedIndex();
                 await().until(() ->
                         !send(producer, "clicks", "click-", 30, 100_000).isEmpty()
                                 && leaderLog.status().firstIndex() > lastInvoiceIndex);
-                QueueRef queue = client.queues("invoices").get(0);
-                billing.assign(queue, 0);
-                billing.commit(queue, 5);
-                await().until(() -> billing.beginningOffset(queue) == 5);
+                primary.runOk("topic truncate invoices --queue 0 --before 5 --yes");
                 unread.keySet().removeIf(place -> place.offset() < 5);
             }
 
