@@ -69,7 +69,9 @@ final class HistoryPlanner {
     static Move planMove(RetentionCheck check, Log log, List<TopicBacklog> backlogs) {
         long retainedBytes =
                 backlogs.stream().mapToLong(TopicBacklog::retainedLogBytes).sum();
+        // Whatever its retention, an undeletable backlog leaves the log only by a move.
         List<TopicBacklog> shortLived = backlogs.stream()
+                .filter(backlog -> 2 * backlog.undeletableBytes() <= backlog.retainedBytes())
                 .filter(backlog ->
                         backlog.topic().retentionAt(check.nowMillis()).compareTo(SHORT_RETENTION_MAX) <= 0)
                 .sorted(Comparator.comparingLong(TopicBacklog::retainedLogBytes))

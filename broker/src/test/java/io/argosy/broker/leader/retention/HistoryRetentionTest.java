@@ -224,6 +224,16 @@ class HistoryRetentionTest extends HistoryFixture {
     }
 
     @Test
+    void undeletableBacklogIsMovedBeforeSpaceIsShort() {
+        int ledger = createTopic("ledger", 1, THREE_DAYS, FullLogPolicy.REFUSE);
+
+        send(ledger, 60);
+        settle();
+
+        assertThat(movedBytes(ledger)).isGreaterThan(LIMIT_BYTES * 35L / 100);
+    }
+
+    @Test
     void topicKeepsItsReserveAgainstManyOtherTopics() {
         ReservedTopics.create(leader, "payments", FullLogPolicy.DELETE_OLDEST, LIMIT_BYTES / 10);
         store(1, 49);
