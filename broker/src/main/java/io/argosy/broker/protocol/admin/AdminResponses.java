@@ -127,7 +127,7 @@ public final class AdminResponses {
                 .setPinned(topic.pinned())
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
-                .setRetentionBytes(zeroIfUnlimited(limit.bytes()))
+                .setRetentionBytes(topic.retentionBytesOrZero())
                 .setOldRetentionBytes(limitIsPending ? zeroIfUnlimited(limit.previousBytes()) : 0)
                 .setOldRetentionBytesUntilMillis(limitIsPending ? limit.graceUntilMillis() : 0)
                 .build();

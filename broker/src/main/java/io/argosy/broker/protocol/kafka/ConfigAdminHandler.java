@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.protocol.kafka.TopicConfigs.Config;
-import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.wire.access.AccessPermission.Resource;
@@ -69,9 +68,7 @@ record ConfigAdminHandler(AdminExchange exchange) {
         if (host.name().equals(exchange.services.group())
                 && exchange.services.leadership().view().isLeader()) {
             TopicView topic = exchange.services.topics().topic(name).orElseThrow(() -> TopicLookup.unknown(name));
-            long bytes = topic.sizeLimit().bytes();
-            return completedFuture(
-                    new Retention(topic.retention().toMillis(), bytes == RetentionSizeLimit.UNLIMITED ? 0 : bytes));
+            return completedFuture(new Retention(topic.retention().toMillis(), topic.retentionBytesOrZero()));
         }
         return exchange.describeOnLeader(host, name)
                 .thenApply(response -> new Retention(

@@ -95,6 +95,11 @@ public record TopicView(
         return sizeLimit.bytesAt(millis);
     }
 
+    /** Returns the configured size limit of each queue as responses show it, which is 0 if there is none. */
+    public long retentionBytesOrZero() {
+        return sizeLimit.bytes() == RetentionSizeLimit.UNLIMITED ? 0 : sizeLimit.bytes();
+    }
+
     /** Returns the size limit after the change. */
     RetentionSizeLimit sizeLimitAfter(TopicSettings change, long entryTimeMillis) {
         long untilMillis = change.retentionGracePeriod().untilMillis();

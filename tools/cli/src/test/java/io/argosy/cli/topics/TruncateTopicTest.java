@@ -8,7 +8,6 @@ import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
-import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code argosy topic truncate} in a cluster with two broker groups. */
@@ -38,7 +37,6 @@ final class TruncateTopicTest extends ClusterPerClass {
         Run asked = run("topic truncate shown");
         asked.assertFailed(2, "permanently deletes 3 messages (", "unread: 2 by consumer group billing");
         String time = asked.err().replaceFirst("(?s).*--before (\\S+) --yes.*", "$1");
-        await().until(() -> Instant.now().isAfter(Instant.parse(time)));
         send("shown", 1);
 
         assertThat(deleted("shown --before " + time)).isEqualTo(3);
