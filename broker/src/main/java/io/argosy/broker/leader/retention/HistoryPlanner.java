@@ -33,6 +33,11 @@ final class HistoryPlanner {
     /** Deleted data may take one in this many bytes. Retained messages of 70% then take at most 80% of the limit. */
     private static final int GARBAGE_DIVISOR = 8;
 
+    /** From this usage on, little deleted data is tolerated. It could keep sends rejected, so that nothing ever changes. */
+    private static final double NEARLY_FULL_RATIO = 0.85;
+
+    private static final double NEARLY_FULL_GARBAGE_RATIO = 0.02;
+
     private static final long JOB_BYTES_MAX = 256 << 20;
     static final long SMALL_FILE_BYTES = 1 << 20;
     private static final int SMALL_FILES_MAX = 32;
@@ -63,7 +68,8 @@ final class HistoryPlanner {
 
     /** Returns the size of a job, which briefly needs twice as much space. */
     static long jobBytes(RetentionCheck check) {
-        return Math.min(JOB_BYTES_MAX, (long) (check.limitBytes() * (check.usedRatio() < 0.85 ? 0.04 : 0.02)));
+        return Math.min(
+                JOB_BYTES_MAX, (long) (check.limitBytes() * (check.usedRatio() < NEARLY_FULL_RATIO ? 0.04 : 0.02)));
     }
 
     static Move planMove(RetentionCheck check, Log log, List<TopicBacklog> backlogs) {
@@ -91,15 +97,20 @@ final class HistoryPlanner {
         boolean movesEarly = check.usedRatio() >= EARLY_MOVE_RATIO
                 && log.bytes > tailBytes
                 && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
-        long wanted =
-                Math.max(check.indexBySize(), movesEarly ? log.indexToFree.applyAsLong(log.bytes - tailBytes) : 0);
+        // Both limits advance by whole segments. Otherwise each new entry, even a job's own, would start another job.
+        long earlyBytes = movesEarly ? (log.bytes - tailBytes) / log.segmentBytes * log.segmentBytes : 0;
+        long wantedBytes = Math.max(earlyBytes, check.indexBySize() > 0 ? log.bytesUpTo(check.indexBySize()) : 0);
+        long wanted = wantedBytes > 0 ? log.indexToFree.applyAsLong(wantedBytes) : 0;
 
         // Deleted data in the first segment is not behind any message. Nor is that of a trim whose segments still
         // exist.
         long firstSegmentEnd = Math.max(log.movedIndex + 1, log.indexToFree.applyAsLong(log.segmentBytes));
-        long garbageBytes = log.bytes - retainedBytes - log.segmentBytes;
+        long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.limitBytes());
+        if (check.usedRatio() < NEARLY_FULL_RATIO) {
+            toleratedBytes = log.segmentBytes + Math.max(toleratedBytes, log.bytes / GARBAGE_DIVISOR);
+        }
         if (check.indexBySize() > 0
-                && garbageBytes > Math.max(log.bytes / GARBAGE_DIVISOR, check.limitBytes() / 50)
+                && log.bytes - retainedBytes > toleratedBytes
                 && log.indexToFree.applyAsLong(2 * log.segmentBytes) > log.movedIndex) {
             staying.removeIf(backlog -> oldestIndex(backlog) <= firstSegmentEnd);
         }
@@ -143,7 +154,8 @@ final class HistoryPlanner {
             RetentionCheck check, Map<HistoryFile, Long> retainedBytes, boolean shortOfSpace) {
         ToDoubleFunction<HistoryFile> retainedShare = file ->
                 (double) retainedBytes.getOrDefault(file, 0L) / file.name().sizeBytes();
-        double shareMax = shortOfSpace ? 1 - 1.0 / GARBAGE_DIVISOR : 0.5;
+        double garbageShare = check.usedRatio() < NEARLY_FULL_RATIO ? 1.0 / GARBAGE_DIVISOR : NEARLY_FULL_GARBAGE_RATIO;
+        double shareMax = shortOfSpace ? 1 - garbageShare : 0.5;
         List<HistoryFile> files = retainedBytes.keySet().stream()
                 .filter(file -> retainedShare.applyAsDouble(file) <= shareMax)
                 .sorted(Comparator.comparingDouble(retainedShare).thenComparingLong(HistoryFile::id))

@@ -125,7 +125,11 @@ final class HistoryRetention implements RetentionCheck.Handler {
                             .deleteBefore(offsets, listener));
                 })
                 .thenApply(done -> {
-                    changed = true;
+                    // A busy topic at its size limit always has more to delete, so only an unfinished cut continues.
+                    changed |= policy.backlogs().stream()
+                            .anyMatch(
+                                    backlog -> kept.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE)
+                                            < backlog.retainedBytes() / 2);
                     return dependencies.space().refresh();
                 });
     }
