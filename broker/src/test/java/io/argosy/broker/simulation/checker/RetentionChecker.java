@@ -33,6 +33,9 @@ public final class RetentionChecker {
     /** The maximum size in the log of the messages of one request, which may not fit into the rest of a reserve. */
     private static final long REQUEST_BYTES_MAX = 2_500;
 
+    /** In a history file that holds nothing else, a message takes at most so much more space than in the log. */
+    static final long FILE_OVERHEAD_BYTES = 80;
+
     /** Tells what the consumer groups have done with a message. */
     interface Consumption {
         /** Returns whether the broker must have counted the message as unread since the given time. */
@@ -139,7 +142,7 @@ public final class RetentionChecker {
     /** A message or a dead letter was appended to a queue. */
     public void onStored(String id, String name, int queue, long offset, long entryBytes, long nowMillis) {
         topic(name).messages(queue).add(new MessageRecord(id, name, queue, offset, entryBytes, nowMillis));
-        topic(name).retainedBytesMax += entryBytes;
+        topic(name).retainedBytesMax += entryBytes + FILE_OVERHEAD_BYTES;
     }
 
     /** The queue has a new start offset. */
@@ -157,7 +160,7 @@ public final class RetentionChecker {
         for (MessageRecord message : messagesBetween(topic, queue, before, offset)) {
             topic.deletedMillis.put(message, now);
             requireDeletable(now, message, "is deleted");
-            topic.retainedBytesMax -= message.entryBytes;
+            topic.retainedBytesMax -= message.entryBytes + FILE_OVERHEAD_BYTES;
         }
     }
 
@@ -262,7 +265,7 @@ public final class RetentionChecker {
                 .flatMap(queue -> queue.stream()
                         .dropWhile(message -> topic.deletedMillis.getOrDefault(message, Long.MAX_VALUE) < since
                                 || consumption.isSurelyRead(message, since)))
-                .mapToLong(MessageRecord::entryBytes)
+                .mapToLong(message -> message.entryBytes + (hasHistoryRules ? FILE_OVERHEAD_BYTES : 0))
                 .sum();
     }
 

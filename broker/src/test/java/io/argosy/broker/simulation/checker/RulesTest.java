@@ -257,12 +257,12 @@ class RulesTest {
                 checker.retention().checkRead("2", "t", 0, 0, 1, Map.of());
             }),
             Map.entry(Rule.RETAINED, checker -> {
-                storeDuringFlood(checker, 7_000);
+                storeDuringFlood(checker, 7_000 - RetentionChecker.FILE_OVERHEAD_BYTES);
                 checker.retention().enableHistoryRules();
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
             }),
             Map.entry(Rule.START_OFFSET, checker -> {
-                storeDuringFlood(checker, 7_001);
+                storeDuringFlood(checker, 7_001 - RetentionChecker.FILE_OVERHEAD_BYTES);
                 checker.retention().enableHistoryRules();
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
                 checker.onTrimmed("t", 0, 0, Long.MAX_VALUE);

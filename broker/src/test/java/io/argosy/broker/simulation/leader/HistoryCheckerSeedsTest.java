@@ -56,7 +56,9 @@ class HistoryCheckerSeedsTest {
         880_016_742,
         157_853_970,
         157_854_552,
-        154_965_896
+        154_965_896,
+        1_861,
+        1_370
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */

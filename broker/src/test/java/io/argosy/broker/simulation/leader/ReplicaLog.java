@@ -105,9 +105,10 @@ final class ReplicaLog implements RaftNode {
         return group.bytesUpTo(appliedIndex) - group.bytesUpTo(firstIndex - 1);
     }
 
-    /** Returns whether this replica knows that it lacks a live history file. */
+    /** Returns whether this replica knows that it lacks a live history file, or entries that its state refers to. */
     boolean isBackfilling() {
-        return !process.state().localHistory().isComplete();
+        return firstIndex > Math.max(1, process.state().machine().firstNeededIndex())
+                || !process.state().localHistory().isComplete();
     }
 
     boolean isLeader() {
