@@ -364,10 +364,42 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: {job: argosy, topic: payments, largest_topic: clicks, severity: warning}
-            exp_annotations: {summary: "The unread messages of payments nearly fill or exceed the space that protects them; clicks takes the most space in the log"}
+            exp_annotations: {summary: "payments nearly fills or exceeds the space at which it loses unread messages or rejects sends; clicks takes the most space"}
       - alertname: ArgosyTopicAtRisk
         eval_time: 7m
         exp_alerts: []
+  - name: ArgosyRetentionAtRisk
+    interval: 1m
+    input_series:
+      - series: 'argosy_topic_retention_at_risk{job="argosy",instance="a:1",topic="payments",largest_topic="clicks"}'
+        values: 1x10
+      - series: 'argosy_topic_retention_at_risk{job="argosy",instance="b:1",topic="payments"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyRetentionAtRisk
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: ArgosyRetentionAtRisk
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: payments, largest_topic: clicks, severity: warning}
+            exp_annotations: {summary: "The storage limit is about to shorten the retention of payments, or already does; clicks takes the most space"}
+  - name: ArgosyHistoryFilesMissing
+    interval: 1m
+    input_series:
+      - series: 'argosy_history_missing_files{job="argosy",instance="a:1"}'
+        values: 2x20
+      - series: 'argosy_history_missing_files{job="argosy",instance="b:1"}'
+        values: 100-1x20
+    alert_rule_test:
+      - alertname: ArgosyHistoryFilesMissing
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: ArgosyHistoryFilesMissing
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", severity: critical}
+            exp_annotations: {summary: "a:1 has 2 missing or corrupt history files"}
   - name: ArgosyTopicFull
     interval: 1m
     input_series:
@@ -383,7 +415,7 @@ tests:
         eval_time: 1m
         exp_alerts:
           - exp_labels: {job: argosy, instance: "a:1", severity: critical}
-            exp_annotations: {summary: "2 topics reject sends because they retain unread messages for a lagging consumer group"}
+            exp_annotations: {summary: "2 topics reject sends because the messages that they must keep fill their reserve or share"}
   - name: ArgosyConsumerGroupLags
     interval: 1m
     input_series:

@@ -149,6 +149,14 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} corrupt locations that have not been repaired"
+      - alert: ArgosyHistoryFilesMissing
+        # A replica that is catching up lacks files too, but their number falls.
+        expr: argosy_history_missing_files > 0 unless delta(argosy_history_missing_files[5m]) < 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} missing or corrupt history files"
 
   - name: argosy-messages
     rules:
@@ -158,7 +166,15 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The unread messages of {{ $labels.topic }} nearly fill or exceed the space that protects them; {{ $labels.largest_topic }} takes the most space in the log"
+          summary: "{{ $labels.topic }} nearly fills or exceeds the space at which it loses unread messages or rejects sends; {{ $labels.largest_topic }} takes the most space"
+      - alert: ArgosyRetentionAtRisk
+        # Exclude the topics that are meant to fill the storage.
+        expr: max without (instance) (argosy_topic_retention_at_risk) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The storage limit is about to shorten the retention of {{ $labels.topic }}, or already does; {{ $labels.largest_topic }} takes the most space"
       - alert: ArgosyMessagesLostUnread
         expr: max without (instance) (increase(argosy_group_deleted_unread_total{group!~"%REDRIVE%.*"}[10m]) and on (job, instance) argosy_raft_leader == 1) > 0
         labels:
@@ -187,7 +203,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} topics reject sends because they retain unread messages for a lagging consumer group"
+          summary: "{{ $value }} topics reject sends because the messages that they must keep fill their reserve or share"
       - alert: ArgosyConsumerGroupLags
         # Set the threshold to the lag that your applications can tolerate.
         expr: max without (instance) ((argosy_group_lag_seconds{group!~"%REDRIVE%.*"} unless argosy_group_all_fail == 1) and on (job, instance) argosy_raft_leader == 1) > 900

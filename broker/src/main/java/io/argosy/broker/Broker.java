@@ -20,6 +20,8 @@ import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.broker.state.queue.StoredMessageCounters;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -198,12 +200,23 @@ public final class Broker implements AutoCloseable {
                 "argosy.log.throttled",
                 "Responses to sends that were delayed so that a trim can free space in time",
                 leader.gate().throttle()::delayedCount);
+        LocalHistory history = state.localHistory();
+        metrics.registerCounter(
+                "argosy.history.written.bytes",
+                "Bytes written to history files as the leader",
+                leader.retention()::writtenHistoryBytes);
+        metrics.registerCounter(
+                "argosy.history.read.bytes", "Bytes read from history files", history.directory()::readBytes);
+        metrics.registerGauge(
+                "argosy.history.missing.files",
+                "History files that this replica lacks or has found corrupt",
+                () -> history.missingFiles(HistoryFile.State.LIVE).size());
         BackupMetrics.register(metrics, leader.archiver(), state.backup());
         metrics.registerPendingMessages(
                 state.pending(), () -> leader.leadership().view().isLeader(), replica.context.clock);
         metrics.registerGauge(
                 "argosy.topics.full",
-                "Topics that reject sends because they must keep their unread messages",
+                "Topics that reject sends because they must keep their messages",
                 () -> leader.gate().fullTopics().size());
     }
 

@@ -221,8 +221,8 @@ final class BrokerConfigKeys {
             "raft.maxBytes",
             ConfigValueType.bytes(0, 1024 * TIB),
             DEFAULT_STORAGE_CONFIG.maxBytes(),
-            "Maximum size of the log. Near this limit, the broker deletes the oldest messages, except unread"
-                    + " ones that fit the reserve pool, and then rejects sends;"
+            "Maximum size of the log and the history files together. If the retained messages exceed 70% of it, the"
+                    + " largest topics lose their oldest messages;"
                     + " see docs/concepts/retention.md. 0 means the current size"
                     + " plus 90% of the free disk space, recalculated at least every 5 seconds");
 
@@ -240,7 +240,7 @@ final class BrokerConfigKeys {
             "topic.retention",
             ConfigValueType.duration(TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX),
             TopicDefaults.DEFAULT.retention(),
-            "Default retention period for new topics. Messages are deleted earlier if the log is full"
+            "Default retention period for new topics. Messages can be deleted earlier if the storage is full"
                     + " (raft.maxBytes)");
 
     static final ConfigKey<Duration> GROUP_EXPIRY = ConfigKey.of(
@@ -248,7 +248,7 @@ final class BrokerConfigKeys {
             ConfigValueType.duration(Duration.ZERO, TopicLimits.RETENTION_MAX),
             GROUP_EXPIRY_DEFAULT,
             "Time without consumers or progress after which a consumer group no longer protects its"
-                    + " unread messages from a full log. Its settings and offsets"
+                    + " unread messages from a lack of space. Its settings and offsets"
                     + " are kept. 0s means never");
 
     static final ConfigKey<Long> STATE_STORE_MEMORY = ConfigKey.of(
@@ -483,7 +483,7 @@ final class BrokerConfigKeys {
                 new RaftConfig.ScrubConfig(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
     }
 
-    /** Caps the segment size at an eighth of the maximum log size, because only whole segments can be freed. */
+    /** Caps the segment size at 1/32 of the storage limit, because only whole segments can be freed. */
     static long segmentBytes(long wanted, long logBytesMax) {
         return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 32));
     }

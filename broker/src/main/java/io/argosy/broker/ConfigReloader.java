@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.broker.leader.retention.LogSizeLimit;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ReloadResponse;
@@ -34,6 +35,7 @@ final class ConfigReloader {
     private final Optional<ConfigSource> source;
     private final LogSizeLimit limit;
     private final RaftServer raft;
+    private final LocalHistory history;
     private final long segmentBytes;
 
     /**
@@ -45,6 +47,7 @@ final class ConfigReloader {
         this.source = source;
         this.limit = replica.directory.logLimit;
         this.raft = raft;
+        this.history = replica.state.localHistory();
         this.segmentBytes = replica.context.raftConfig.storage().segmentBytes();
     }
 
@@ -97,13 +100,15 @@ final class ConfigReloader {
     /** Returns a warning if the new maximum log size would delete messages that the current one retains. */
     private Optional<String> dataLossWarning(long maxBytes) {
         RaftStatus status = raft.status();
-        long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareSegmentBytes());
+        long usedBytes = status.logBytes() + history.sizeBytes();
+        long room = limit.capacityWith(maxBytes).logBytesMax(usedBytes, status.spareSegmentBytes());
         long kept = (long) (RetentionConfig.TRIM_RATIO * room);
-        return status.logBytes() >= kept && room < limit.logBytesMax(status.logBytes(), status.spareSegmentBytes())
-                ? Optional.of("the log has " + status.logBytes() + " bytes and would keep less than " + kept
-                        + " with raft.maxBytes "
-                        + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(maxBytes)
-                        + ": the oldest messages would be deleted, even if unread")
+        return usedBytes >= kept && room < limit.logBytesMax(usedBytes, status.spareSegmentBytes())
+                ? Optional.of(
+                        "the log and the history files have " + usedBytes + " bytes and would keep less than " + kept
+                                + " with raft.maxBytes "
+                                + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(maxBytes)
+                                + ": the oldest messages would be deleted, even if unread")
                 : Optional.empty();
     }
 

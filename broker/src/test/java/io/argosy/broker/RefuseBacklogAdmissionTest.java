@@ -17,16 +17,19 @@ import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.TopicRisk;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.raft.storage.ForwardingDisk;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.protocol.TopicRetention;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.MetadataUtils;
@@ -34,12 +37,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A tenant's admin requests on topics of 5 MiB, in a broker group whose overflow space is 4 MiB. */
+/** A tenant's admin requests on topics of 25 MiB, in a broker group in which a single topic's share is 24 MiB. */
 class RefuseBacklogAdmissionTest {
 
     private static final long LOG_BYTES = 40 << 20;
@@ -47,20 +50,15 @@ class RefuseBacklogAdmissionTest {
     private static final TestUser TENANT = TestUser.WRITER;
     private static final String GROUP = "billing";
 
-    private static LocalCluster cluster;
-    private static ManagedChannel channel;
+    private LocalCluster cluster;
+    private ManagedChannel channel;
 
-    @BeforeAll
-    static void start(@TempDir Path directory) throws Exception {
-        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, LOG_BYTES);
-        var smallDisk = new ForwardingDisk(new FileSystemDisk()) {
-            @Override
-            public long usableBytes(Path any) {
-                return LOG_BYTES;
-            }
-        };
-        cluster = LocalCluster.create(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, storage, smallDisk);
-        await().until(() -> cluster.broker(1).leader().state().features().isOn(Feature.RESERVES));
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, LOG_BYTES);
+        cluster =
+                LocalCluster.create(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, storage, new FileSystemDisk());
+        await().until(() -> cluster.broker(1).leader().state().features().isOn(Feature.HISTORY_FILES));
         ClusterSettings.Builder settings = AccessSettings.withUsers(
                 ClusterSecret.load(cluster.secretFile),
                 RpcAuthorizationMatrixTest.SECRET,
@@ -81,8 +79,8 @@ class RefuseBacklogAdmissionTest {
         assertAccepted(adminAs(TENANT).configureGroup(group.build()).getStatus());
     }
 
-    @AfterAll
-    static void stop() {
+    @AfterEach
+    void stop() {
         channel.shutdownNow();
         cluster.close();
     }
@@ -101,6 +99,59 @@ class RefuseBacklogAdmissionTest {
         assertAccepted(seekAs(TENANT, seekRequest("changed", 20)));
         assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("changed"))).isEmpty();
         assertAccepted(alterTopicAs(TENANT, switchToRefusePolicyRequest("changed")));
+    }
+
+    @Test
+    void oversizedTopicIsNeitherKeptForeverNorUndeleted() throws IOException {
+        createBacklog("kept");
+        assertAccepted(seekAs(TENANT, seekRequest("kept", 20)));
+        var forever =
+                AlterTopicRequest.newBuilder().setName("kept").setRetentionMillis(TopicRetention.FOREVER.toMillis());
+        String error = "of messages with --retention forever";
+
+        assertThat(dryRunErrors(TENANT, forever).get(0)).contains(error);
+        assertThat(alterTopicAs(TENANT, forever).getMessage()).contains(error);
+        assertThat(adminAs(TestUser.SUPERUSER).alterTopic(forever.build()).getSpaceWarning())
+                .contains("topic kept has 25", "rejects sends at its share of 24");
+        assertAccepted(alterTopicAs(TENANT, forever));
+
+        int id = cluster.broker(1)
+                .leader()
+                .state()
+                .topics()
+                .topic("kept")
+                .orElseThrow()
+                .topicId();
+        assertAccepted(adminAs(TENANT)
+                .deleteTopic(DeleteTopicRequest.newBuilder().setName("kept").build())
+                .getStatus());
+        var undelete = UndeleteRequest.newBuilder().setName("kept").setId(id).build();
+        assertThat(adminAs(TENANT).undeleteTopic(undelete).getStatus().getMessage())
+                .contains(error);
+    }
+
+    @Test
+    void topicThatHasBeenReadIsReportedOnlyAsARiskToItsRetention() throws IOException {
+        long startMillis = System.currentTimeMillis();
+        createBacklog("read");
+        assertAccepted(seekAs(TENANT, seekRequest("read", 20)));
+
+        await().untilAsserted(() -> {
+            var replica = adminAs(TestUser.SUPERUSER).describeReplica(DescribeReplicaRequest.getDefaultInstance());
+            assertThat(replica.getTopicsAtRiskList()).isEmpty();
+            assertThat(replica.getRetentionRisksList())
+                    .extracting(TopicRisk::getTopic)
+                    .containsExactly("read");
+            var topic = adminAs(TestUser.SUPERUSER)
+                    .describeTopic(DescribeTopicRequest.newBuilder()
+                            .setName("read")
+                            .setWithSpace(true)
+                            .build());
+            assertThat(topic.getSpace().getRetainedBytes())
+                    .isBetween(25L << 20, 26L << 20)
+                    .isEqualTo(topic.getLogSpace().getRetainedBytes());
+            assertThat(topic.getSpace().getOldestMessageMillis()).isBetween(startMillis, System.currentTimeMillis());
+        });
     }
 
     @Test
@@ -149,9 +200,8 @@ class RefuseBacklogAdmissionTest {
 
     @Test
     void dryRunIncludesBacklogsOfEarlierChangesInTheRequest() throws IOException {
-        for (String topic : List.of("first", "second")) {
-            createBacklog(topic, 8);
-        }
+        createBacklog("first", 14);
+        createBacklog("second", 9);
 
         assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("second"))).isEmpty();
         assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("first"), switchToRefusePolicyRequest("second")))
@@ -175,7 +225,7 @@ class RefuseBacklogAdmissionTest {
                         adminAs(TENANT).alterTopic(change.build()).getStatus().getMessage());
     }
 
-    private static Map<Integer, String> dryRunErrors(TestUser who, AlterTopicRequest.Builder... changes) {
+    private Map<Integer, String> dryRunErrors(TestUser who, AlterTopicRequest.Builder... changes) {
         var request = CheckChangesRequest.newBuilder();
         List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));
         var response = adminAs(who).checkChanges(request.build());
@@ -183,27 +233,27 @@ class RefuseBacklogAdmissionTest {
         return response.getRejectionsMap();
     }
 
-    /** Sends 20 messages of 256 KiB to one queue. */
-    private static void createBacklog(String topic) throws IOException {
+    /** Sends 20 messages of 1.25 MiB to one queue. */
+    private void createBacklog(String topic) throws IOException {
         createBacklog(topic, 20);
     }
 
-    private static void createBacklog(String topic, int messages) throws IOException {
+    private void createBacklog(String topic, int messages) throws IOException {
         try (RemotingSocket producer = connect(TestUser.SUPERUSER)) {
             for (int i = 0; i < messages; i++) {
                 var response =
-                        producer.call(SEND_CODE, sendRequestFields(topic, "queueId", "0"), "x".repeat(256 << 10));
+                        producer.call(SEND_CODE, sendRequestFields(topic, "queueId", "0"), "x".repeat(1280 << 10));
                 assertThat(response.code()).as(response.remark()).isZero();
             }
         }
     }
 
-    private static RemotingSocket connect(TestUser who) throws IOException {
+    private RemotingSocket connect(TestUser who) throws IOException {
         return new RemotingSocket(
                 cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
     }
 
-    private static AdminBlockingStub adminAs(TestUser who) {
+    private AdminBlockingStub adminAs(TestUser who) {
         return AdminGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
@@ -212,7 +262,7 @@ class RefuseBacklogAdmissionTest {
         return SeekGroupRequest.newBuilder().setGroup(GROUP).setTopic(topic).setOffset(offset);
     }
 
-    private static AdminStatus seekAs(TestUser who, SeekGroupRequest.Builder request) {
+    private AdminStatus seekAs(TestUser who, SeekGroupRequest.Builder request) {
         return adminAs(who).seekGroup(request.build()).getStatus();
     }
 
@@ -220,7 +270,7 @@ class RefuseBacklogAdmissionTest {
         return AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
     }
 
-    private static AdminStatus alterTopicAs(TestUser who, AlterTopicRequest.Builder request) {
+    private AdminStatus alterTopicAs(TestUser who, AlterTopicRequest.Builder request) {
         return adminAs(who).alterTopic(request.build()).getStatus();
     }
 

@@ -166,7 +166,7 @@ final class TenantNamesTest {
         assertThat(findLeakedNames(exchanges)).isEmpty();
         assertResponsesContain(
                 exchanges,
-                "the reserve pool",
+                "the limit for all reserves",
                 "quota topics",
                 "origin_topic: \"(hidden, id",
                 "warnings: \"topic (hidden, id",

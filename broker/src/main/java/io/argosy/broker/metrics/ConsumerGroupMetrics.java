@@ -111,7 +111,7 @@ public final class ConsumerGroupMetrics {
                 registry,
                 "argosy.group.deleted.unread",
                 "Messages deleted before the consumer group read them, because their retention period ended or"
-                        + " the log was full",
+                        + " the storage was full",
                 Math::max);
         // This counter follows the current total, so it decreases if the dead-letter topic is deleted.
         this.deadLetters = new TaggedCounterFamily(

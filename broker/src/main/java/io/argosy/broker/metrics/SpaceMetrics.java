@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metrics for the space in the log and in the reserve pool, and for each topic's use of it. A topic's gauges stay
+ * The metrics for the space in the log and the history files, and for each topic's use of it. A topic's gauges stay
  * registered between scrapes, because registering thousands of gauges takes much longer than reading them.
  */
 final class SpaceMetrics {
@@ -46,21 +46,34 @@ final class SpaceMetrics {
                     registerGauge(
                             topic,
                             "stored.bytes",
-                            "Log space and saved messages of the topic",
+                            "The topic's part of the log and the history files",
                             TopicSpace::getStoredBytes),
+                    registerGauge(
+                            topic,
+                            "retained.bytes",
+                            "Size of the topic's retained messages",
+                            TopicSpace::getRetainedBytes),
+                    registerGauge(
+                            topic,
+                            "oldest.message.timestamp.seconds",
+                            "Store time of the topic's oldest message",
+                            now -> now.getOldestMessageMillis() == 0 ? Double.NaN : now.getOldestMessageMillis() / 1e3),
                     registerGauge(
                             topic, "unread.bytes", "Size of the topic's unread messages", TopicSpace::getUnreadBytes),
                     registerGauge(
-                            topic, "saved.bytes", "Size of the topic's saved messages", TopicSpace::getSavedBytes),
+                            topic,
+                            "saved.bytes",
+                            "Size of the topic's messages that have left the log",
+                            TopicSpace::getSavedBytes),
                     registerGauge(
                             topic,
                             "reserve.share.bytes",
-                            "Unread bytes up to which the topic is protected",
+                            "Size at which the topic rejects sends or can lose unread messages",
                             now -> now.hasShareBytes() ? (double) now.getShareBytes() : Double.NaN),
                     registerGauge(
                             topic,
                             "protected",
-                            "1 while the reserve pool has room for the topic's unread messages",
+                            "1 while a lack of space deletes none of the topic's unread messages",
                             now -> !now.hasIsProtected() ? Double.NaN : now.getIsProtected() ? 1 : 0));
         }
 
@@ -74,11 +87,19 @@ final class SpaceMetrics {
 
     SpaceMetrics(MeterRegistry registry) {
         this.registry = registry;
-        registerGauge("argosy.log.limit.bytes", "Size at which the log is full", LogSpace::getLimitBytes);
-        registerGauge("argosy.log.free.bytes", "The limit of the log minus its size", LogSpace::getFreeBytes);
-        registerGauge("argosy.reserve.pool.bytes", "Size of the reserve pool", LogSpace::getPoolBytes);
+        registerGauge("argosy.log.limit.bytes", "Limit of the log and the history files", LogSpace::getLimitBytes);
+        registerGauge("argosy.log.free.bytes", "The limit minus the log and the history files", LogSpace::getFreeBytes);
+        registerGauge("argosy.history.bytes", "Size of the history files", LogSpace::getHistoryBytes);
         registerGauge(
-                "argosy.reserve.pool.used.bytes", "Unread bytes of all protected topics", LogSpace::getPoolUsedBytes);
+                "argosy.retained.bytes",
+                "Size of the retained messages of all topics",
+                now -> now.hasRetainedBytes() ? (double) now.getRetainedBytes() : Double.NaN);
+        registerGauge(
+                "argosy.reserve.pool.bytes", "Space for reserves and the smallest backlogs", LogSpace::getPoolBytes);
+        registerGauge(
+                "argosy.reserve.pool.used.bytes",
+                "Unread bytes in reserves and the smallest backlogs",
+                LogSpace::getPoolUsedBytes);
     }
 
     private void registerGauge(String name, String description, ToDoubleFunction<LogSpace> value) {

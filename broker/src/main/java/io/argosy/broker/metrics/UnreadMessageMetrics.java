@@ -27,6 +27,7 @@ public final class UnreadMessageMetrics {
     private final Sources sources;
     private final TaggedCounterFamily deletedCounters;
     private final MultiGauge topicsAtRiskGauge;
+    private final MultiGauge retentionAtRiskGauge;
 
     UnreadMessageMetrics(MeterRegistry registry, Sources sources) {
         this.sources = sources;
@@ -36,7 +37,10 @@ public final class UnreadMessageMetrics {
                 "Messages deleted from queues that no consumer group had started to read",
                 (before, now) -> now);
         this.topicsAtRiskGauge = MultiGauge.builder("argosy.topic.at.risk")
-                .description("1 for a topic whose unread messages nearly fill or exceed its share of the reserve pool")
+                .description("1 for a topic that is about to lose unread messages or to reject sends")
+                .register(registry);
+        this.retentionAtRiskGauge = MultiGauge.builder("argosy.topic.retention.at.risk")
+                .description("1 for a topic whose retention a lack of space is about to shorten")
                 .register(registry);
     }
 
@@ -45,25 +49,26 @@ public final class UnreadMessageMetrics {
         boolean counted = sources.deletions.hasLoadedDeletionCounts();
         Map<Tags, Long> counts = new HashMap<>();
         Map<String, MultiGauge.Row<?>> risks = new HashMap<>();
+        Map<String, MultiGauge.Row<?>> retentionRisks = new HashMap<>();
         sources.topics.all().stream().limit(TOPICS_MAX).forEach(topic -> {
             counts.put(Tags.of("topic", topic.name()), 0L);
             risks.put(topic.name(), topicAtRiskGaugeRow(topic.name(), "", 0));
+            retentionRisks.put(topic.name(), topicAtRiskGaugeRow(topic.name(), "", 0));
         });
         sources.deletions.topicLosses().stream()
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
-        sources.topicsAtRiskGauge.get().stream()
-                .filter(risk -> risk.consequence() != TopicAtRisk.Consequence.SHORTENS_RETENTION)
-                .limit(TOPICS_MAX)
-                .forEach(risk -> {
-                    String topic = risk.topic().name();
-                    risks.put(
+        sources.topicsAtRiskGauge.get().stream().limit(TOPICS_MAX).forEach(risk -> {
+            String topic = risk.topic().name();
+            (risk.consequence() == TopicAtRisk.Consequence.SHORTENS_RETENTION ? retentionRisks : risks)
+                    .put(
                             topic,
                             topicAtRiskGaugeRow(
                                     topic, risk.largestBacklog().topic().name(), 1));
-                });
+        });
         deletedCounters.update(counted ? counts : Map.of());
         topicsAtRiskGauge.register(List.copyOf(risks.values()), true);
+        retentionAtRiskGauge.register(List.copyOf(retentionRisks.values()), true);
     }
 
     private static MultiGauge.Row<?> topicAtRiskGaugeRow(String topic, String largestTopic, int value) {

@@ -92,7 +92,7 @@ final class LimitsTable {
             new Limit("Queues per topic in one broker group", Unit.COUNT, "broker.state.topic.TopicLimits#QUEUES_MAX"),
             new Limit("Queues per broker group", Unit.COUNT, "broker.state.topic.TopicTable#BROKER_GROUP_QUEUES_MAX"),
             new Limit(
-                    "Retention period",
+                    "Retention period, unless it is `forever`",
                     Unit.TIME,
                     "broker.state.topic.TopicLimits#RETENTION_MIN",
                     "broker.state.topic.TopicLimits#RETENTION_MAX"),

@@ -108,6 +108,7 @@ final class HealthIssueCoverageTest {
             entry("REPLICA_CATCHES_UP", "ill/2"),
             entry("REPLICA_LAGS", "ill/2"),
             entry("TOPIC_AT_RISK", "receipts"),
+            entry("RETENTION_AT_RISK", "clicks"),
             entry("DISK_NEARLY_FULL", "ill/1"),
             entry("LEADER_CHANGES", "ill"),
             entry("NAME_SERVER_MISSING", ""),

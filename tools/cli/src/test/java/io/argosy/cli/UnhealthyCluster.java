@@ -284,7 +284,11 @@ public final class UnhealthyCluster implements AutoCloseable {
                 .addTopicsAtRisk(TopicRisk.newBuilder()
                         .setTopic("receipts")
                         .setLargestTopic("clicks")
-                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD));
+                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD))
+                .addRetentionRisks(TopicRisk.newBuilder()
+                        .setTopic("clicks")
+                        .setLargestTopic("clicks")
+                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_SHORTENS_RETENTION));
     }
 
     private DescribeReplicaResponse.Builder unhealthyReplica() {

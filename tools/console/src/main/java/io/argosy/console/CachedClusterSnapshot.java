@@ -226,12 +226,18 @@ record CachedClusterSnapshot(
         }
 
         /**
-         * Returns the consumer group's health. Reports "unknown" instead of "keeping up" while a broker group is
-         * unreachable, because the consumer group may have lag there.
+         * Returns the consumer group's health. It is never "keeping up" while a broker group is unreachable or a
+         * queue has no committed offset, because the consumer group may have lag there.
          */
         ConsumerGroupHealth state() {
             ConsumerGroupHealth state = measurements.healthState();
-            return allBrokerGroupsResponded || state != ConsumerGroupHealth.KEEPS ? state : ConsumerGroupHealth.UNKNOWN;
+            if (state != ConsumerGroupHealth.KEEPS) {
+                return state;
+            }
+            if (!allBrokerGroupsResponded) {
+                return ConsumerGroupHealth.UNKNOWN;
+            }
+            return measurements.stats().hasUnknownLag() ? ConsumerGroupHealth.NO_OFFSET : state;
         }
 
         List<String> brokerGroups() {

@@ -169,7 +169,12 @@ final class PagedListJson {
         node.put("wrong", countMatchingGroups(groups, ConsumerGroupHealth::isCritical))
                 .put("late", countMatchingGroups(groups, ConsumerGroupHealth::isLagging))
                 .put("paused", countMatchingGroups(groups, ConsumerGroupHealth.PAUSED::equals))
-                .put("unknown", countMatchingGroups(groups, ConsumerGroupHealth.UNKNOWN::equals));
+                .put(
+                        "unknown",
+                        countMatchingGroups(
+                                groups,
+                                state -> state == ConsumerGroupHealth.UNKNOWN
+                                        || state == ConsumerGroupHealth.NO_OFFSET));
     }
 
     private static long countMatchingGroups(List<GroupSummary> groups, Predicate<ConsumerGroupHealth> which) {

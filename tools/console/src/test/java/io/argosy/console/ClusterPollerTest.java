@@ -172,6 +172,18 @@ class ClusterPollerTest {
     }
 
     @Test
+    void consumerGroupWithUnknownLagIsNotShownAsKeepingUp() {
+        ObjectNode row = addRow(groups, "billing", "g1").put("clients", 1).put("done", 0);
+        addTopic(row, "orders", true).put("hasUnknownLag", true);
+        addTopic(row, "refunds", true);
+
+        GroupSummary seen = pollAfter(0);
+
+        assertThat(seen.state()).isEqualTo(ConsumerGroupHealth.NO_OFFSET);
+        assertThat(seen.forTopic("refunds").state()).isEqualTo(ConsumerGroupHealth.KEEPS);
+    }
+
+    @Test
     void stallIsDetectedRegardlessOfPollInterval() {
         laggingGroup(2);
         pollAfter(0);

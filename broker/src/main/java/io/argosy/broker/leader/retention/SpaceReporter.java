@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicSpace;
@@ -12,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reports the space in the log and in the reserve pool, and each topic's use of it, for admin responses and metrics.
+ * Reports the space in the log and the history files, and each topic's use of it, for admin responses and metrics.
  * Any thread may call it. It may block on the disk.
  */
 public record SpaceReporter(
@@ -26,6 +27,29 @@ public record SpaceReporter(
     /** Reports the figures that the leader measured a few seconds ago, which is cheaper than {@link #recentReport}. */
     public Report cachedReport() {
         return monitor.latestPolicy().map(latest -> new Report(this, latest)).orElseGet(this::recentReport);
+    }
+
+    /** Returns a warning if a topic is at risk with the given settings. It names no other topic. */
+    public Optional<String> warningFor(TopicView changed) {
+        List<TopicBacklog> after = backlogs.recentBacklogs().stream()
+                .map(backlog -> backlog.topic().topicId() == changed.topicId() ? backlog.withTopic(changed) : backlog)
+                .toList();
+        StorageLimits limits = monitor.limits();
+        return TopicAtRisk.find(
+                        new SpacePolicy(limits, after), (double) raft.status().logBytes() / limits.limitBytes())
+                .stream()
+                .filter(risk -> monitor.hasSizes() && risk.topic().topicId() == changed.topicId())
+                .findFirst()
+                .map(risk -> "topic " + changed.name() + " has "
+                        + ByteSizes.format(risk.backlog().retainedBytes())
+                        + " of messages, of which "
+                        + ByteSizes.format(risk.backlog().unreadBytes()) + " are unread, and "
+                        + switch (risk.consequence()) {
+                            case DELETES_UNREAD -> "can lose unread messages";
+                            case REJECTS_SENDS -> "rejects sends";
+                            case SHORTENS_RETENTION -> "can lose messages before their retention period ends";
+                        }
+                        + " at its share of " + ByteSizes.format(risk.shareBytes()));
     }
 
     /** The figures of one measurement. */
@@ -47,14 +71,18 @@ public record SpaceReporter(
             long historyBytes = source.state.localHistory().sizeBytes();
             long limitBytes =
                     source.config.capacity().logBytesMax(status.logBytes() + historyBytes, status.spareSegmentBytes());
-            return LogSpace.newBuilder()
+            LogSpace.Builder space = LogSpace.newBuilder()
+                    .setHistoryBytes(historyBytes)
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
                     .setFreeBytes(Math.max(0, limitBytes - status.logBytes() - historyBytes))
                     .setTrimBytes((long) (source.config.trimAtUsedRatio() * limitBytes))
                     .setPoolBytes(source.monitor.hasSizes() ? policy.limits().poolBytes() : 0)
-                    .setPoolUsedBytes(policy.usedPoolBytes())
-                    .build();
+                    .setPoolUsedBytes(policy.usedPoolBytes());
+            if (source.monitor.hasSizes()) {
+                space.setRetainedBytes(policy.retainedBytes());
+            }
+            return space.build();
         }
 
         /** Returns the figures of the topics by name; empty below feature level 16. */
@@ -76,6 +104,10 @@ public record SpaceReporter(
             TopicBacklog backlog = measured == null ? source.backlogs.backlogOf(topic) : measured;
             TopicSpace.Builder space = TopicSpace.newBuilder()
                     .setStoredBytes(backlog.storedBytes())
+                    .setRetainedBytes(backlog.retainedBytes())
+                    .setOldestMessageMillis(backlog.oldestMessage()
+                            .map(MessagePosition::timestampMillis)
+                            .orElse(0L))
                     .setUnreadBytes(backlog.unreadBytes())
                     .setLowerBound(backlog.sizesAreLowerBounds())
                     .setSavedBytes(source.state.savedMessages().bytesOf(topic.topicId())

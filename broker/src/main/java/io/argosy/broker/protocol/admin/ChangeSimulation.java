@@ -18,6 +18,7 @@ import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.Namespaces;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -175,6 +176,11 @@ final class ChangeSimulation {
         FullLogPolicy whenFull = TopicProtoConverter.toFullLogPolicy(request.getWhenFull())
                 .or(() -> current.map(TopicView::whenFull))
                 .orElse(FullLogPolicy.DELETE_OLDEST);
+        Optional<TopicView> changed = current.map(topic -> topic.withStorageSettings(queueCount, whenFull, bytes)
+                .withRetention(
+                        request.getRetentionMillis() == 0
+                                ? topic.retention()
+                                : Duration.ofMillis(request.getRetentionMillis())));
         var refuse = new RefuseBacklogAdmission(dependencies, caller, this::backlogs);
         Optional<String> problem = TopicHandler.findLimitViolation(request, current)
                 .or(() -> TopicRetentionChange.of(request)
@@ -183,13 +189,13 @@ final class ChangeSimulation {
                                 request.toBuilder().setQueueCount(queueCount).build(), current)
                         .problem(dependencies.state().features()))
                 .or(() -> bytes == currentBytes ? Optional.empty() : validateReserveBytes(name, currentBytes, bytes))
-                .or(() -> current.flatMap(topic -> refuse.checkTopicChange(topic, whenFull, bytes)))
+                .or(() -> current.flatMap(topic -> refuse.checkTopicChange(topic, changed.orElseThrow())))
                 .or(() -> Optional.of(TopicHandler.TOO_MANY_QUEUES.getMessage())
                         .filter(any -> totalQueueCount + addedQueues > TopicTable.BROKER_GROUP_QUEUES_MAX))
                 // This check comes last, because it also counts the topic.
                 .or(() -> quotas.addTopic(name, queueCount, readers));
         if (problem.isEmpty()) {
-            current.ifPresent(topic -> topics.put(name, topic.withStorageSettings(queueCount, whenFull, bytes)));
+            changed.ifPresent(topic -> topics.put(name, topic));
             addToTotals(name, addedQueues, bytes - currentBytes);
         }
         return problem;

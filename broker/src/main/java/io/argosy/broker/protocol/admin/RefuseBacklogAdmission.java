@@ -15,9 +15,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Checks the admin requests that raise a {@code refuse} topic's unread bytes beyond its reserve. A backlog that cannot be
- * saved blocks the trim for all topics, so only a caller that may manage the cluster can create one. Each method returns
- * the reason to reject the request. Call them on the leader; they may block on the state store.
+ * Checks the admin requests that make stored messages undeletable: the unread ones of a {@code refuse} topic, or all of a
+ * topic whose retention is forever. Beyond the topic's share they take space from all topics, so only a caller that may
+ * manage the cluster can exceed it. Each method returns the reason to reject the request. Call them on the leader; they
+ * may block on the state store.
  *
  * @param backlogs returns the backlogs of all topics
  */
@@ -29,57 +30,62 @@ record RefuseBacklogAdmission(
         this(dependencies, caller, () -> dependencies.leader().backlogs().measureAll());
     }
 
-    /** The arguments after the topic are its settings after the change. */
-    Optional<String> checkTopicChange(TopicView topic, FullLogPolicy whenFull, long reserveBytes) {
-        boolean raises = !topic.rejectsWhenFull() || reserveBytes < topic.reserveBytes();
-        return raises && appliesTo(whenFull)
+    Optional<String> checkTopicChange(TopicView topic, TopicView changed) {
+        boolean raises = !topic.retainsForever()
+                && (changed.retainsForever()
+                        || !topic.rejectsWhenFull()
+                        || changed.reserveBytes() < topic.reserveBytes());
+        return raises && appliesTo(changed)
                 ? checkBacklogFits(
-                        dependencies.leader().backlogs().backlogOf(topic),
-                        reserveBytes,
-                        "Consume or skip messages first, or ask")
+                        dependencies.leader().backlogs().backlogOf(topic).withTopic(changed),
+                        changed.retainsForever()
+                                ? "Truncate the topic first, or ask"
+                                : "Consume or skip messages first, or ask")
                 : Optional.empty();
     }
 
     Optional<String> checkOffsetReset(TopicView topic, String group, Map<Integer, Long> offsets) {
-        return appliesTo(topic.whenFull())
+        return !topic.retainsForever() && appliesTo(topic)
                 ? dependencies
                         .leader()
                         .backlogs()
                         .backlogAfterOffsetReset(topic, group, offsets)
-                        .flatMap(after ->
-                                checkBacklogFits(after, topic.reserveBytes(), "Choose a later position, or ask"))
+                        .flatMap(after -> checkBacklogFits(after, "Choose a later position, or ask"))
                 : Optional.empty();
     }
 
     Optional<String> checkUndelete(TopicView deleted) {
-        return appliesTo(deleted.whenFull())
-                ? checkBacklogFits(dependencies.leader().backlogs().backlogOf(deleted), deleted.reserveBytes(), "Ask")
+        return appliesTo(deleted)
+                ? checkBacklogFits(dependencies.leader().backlogs().backlogOf(deleted), "Ask")
                 : Optional.empty();
     }
 
-    private boolean appliesTo(FullLogPolicy whenFull) {
-        return whenFull == FullLogPolicy.REFUSE
+    private boolean appliesTo(TopicView topic) {
+        return (topic.whenFull() == FullLogPolicy.REFUSE || topic.retainsForever())
                 && dependencies.state().features().isOn(Feature.RESERVES)
                 && !caller.isAllowed(Action.MANAGE, Resource.CLUSTER, "");
     }
 
-    private Optional<String> checkBacklogFits(TopicBacklog after, long reserveBytes, String nextStep) {
-        if (after.unreadBytes() == 0) {
+    private Optional<String> checkBacklogFits(TopicBacklog after, String nextStep) {
+        TopicView changed = after.topic();
+        long bytes = changed.retainsForever() ? after.retainedBytes() : after.unreadBytes();
+        if (bytes == 0) {
             return Optional.empty();
         }
-        TopicView changed =
-                after.topic().withStorageSettings(after.topic().queueCount(), FullLogPolicy.REFUSE, reserveBytes);
         List<TopicBacklog> others = backlogs.get().stream()
                 .filter(other -> other.topic().topicId() != changed.topicId())
                 .toList();
         List<TopicView> topics = Stream.concat(others.stream().map(TopicBacklog::topic), Stream.of(changed))
                 .toList();
         long limitBytes = new SendLimits(dependencies.leader().reserves().limits(), topics, others).shareBytes(changed);
-        return after.unreadBytes() <= limitBytes
+        return bytes <= limitBytes
                 ? Optional.empty()
-                : Optional.of("topic " + after.topic().name() + " would have " + ByteSizes.format(after.unreadBytes())
-                        + " of unread messages with --when-full refuse, but broker group " + dependencies.groupName()
-                        + " can keep only " + ByteSizes.format(limitBytes) + " of them without blocking other topics. "
-                        + nextStep + " a user that may manage the cluster to make this change");
+                : Optional.of("topic " + changed.name() + " would have " + ByteSizes.format(bytes)
+                        + (changed.retainsForever()
+                                ? " of messages with --retention forever"
+                                : " of unread messages with --when-full refuse")
+                        + ", but its share of the storage of broker group " + dependencies.groupName() + " is "
+                        + ByteSizes.format(limitBytes) + ". " + nextStep
+                        + " a user that may manage the cluster to make this change");
     }
 }

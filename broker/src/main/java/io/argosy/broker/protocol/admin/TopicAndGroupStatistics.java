@@ -74,6 +74,10 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                     .topic(progress.topicId())
                     .ifPresent(topic -> figures.addTopics(topic.name())
                             .addByTopic(groupTopicStats(name, topic, progress, reading)
+                                    .setHasUnknownLag(queues.stream()
+                                            .anyMatch(queue -> queue.topicId() == topic.topicId()
+                                                    && queue.lacksOffset()
+                                                    && queue.unreadCount() > 0))
                                     .addAllLevels(laggingLevels(topic, queues))));
         }
         if (reading.filter(GroupSubscriptions::hasInvalidFilter).isPresent()) {

@@ -337,13 +337,19 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         var admission = new RefuseBacklogAdmission(dependencies, call.caller());
         call.runOnLeader(() -> {
             Optional<TopicView> topic = dependencies.topics().topic(request.getName());
-            if (!call.rejectIfPreconditionFails(topic.flatMap(found -> admission.checkTopicChange(
-                    found,
-                    settings.whenFull().orElse(found.whenFull()),
-                    settings.reserveBytesOr(found.reserveBytes()))))) {
-                call.propose(
-                        configure, TopicCommandOutcome.class, outcome -> toAlterTopicResponse(outcome, now, tooOld));
+            if (call.rejectIfPreconditionFails(
+                    topic.flatMap(found -> admission.checkTopicChange(found, found.withStorageSettings(settings))))) {
+                return;
             }
+            String warning = topic.filter(any -> retention.isPresent()
+                            || reserve.isPresent()
+                            || settings.whenFull().isPresent())
+                    .flatMap(found -> dependencies.leader().space().warningFor(found.withStorageSettings(settings)))
+                    .orElse("");
+            call.propose(
+                    configure,
+                    TopicCommandOutcome.class,
+                    outcome -> toAlterTopicResponse(outcome, now, tooOld, warning));
         });
     }
 
@@ -369,11 +375,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .sum();
     }
 
-    private AlterTopicResponse toAlterTopicResponse(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
+    private AlterTopicResponse toAlterTopicResponse(
+            TopicCommandOutcome outcome, long nowMillis, long tooOld, String spaceWarning) {
         AlterTopicResponse.Builder response = AlterTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Altered altered) {
             return response.setStatus(AdminResponses.OK)
                     .setTopic(AdminResponses.toProto(altered.topic(), nowMillis))
+                    .setSpaceWarning(spaceWarning)
                     .setTooOldThen(
                             nowMillis < altered.topic().retentionGracePeriod().untilMillis() ? tooOld : 0)
                     .build();

@@ -129,7 +129,7 @@ record TopicReserveAdmission(
         boolean pool = problem.namespace().isEmpty();
         long withoutEffect = pool ? reservedBytesAboveNamespaceLimits() : 0;
         String limit = pool
-                ? "the reserve pool of broker group " + dependencies.groupName()
+                ? "the limit for all reserves of broker group " + dependencies.groupName()
                 : "the reserve of namespace " + problem.namespace();
         return "a reserve of " + ByteSizes.format(problem.reserveBytes()) + " does not fit: " + limit + " is "
                 + ByteSizes.format(problem.limitBytes() - withoutEffect) + ", and other topics have reserved "

@@ -3,12 +3,17 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.WriteBlockedTopic;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.TopicRisk;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
-/** Adds to a replica's description the unread messages that are at risk, were deleted, or block sends. */
+/** Adds to a replica's description its history files, and the messages that are at risk, were deleted, or block sends. */
 final class UnreadMessageReport {
 
     /** The most items in each list of losses or risks. */
@@ -33,25 +38,40 @@ final class UnreadMessageReport {
                         .setTopic(full.topic().name())
                         .setGroup(full.group().orElse(""))
                         .setIsShare(full.cause() != WriteBlockedTopic.Cause.RESERVE)
+                        .setKeepsForever(
+                                full.topic().retainsForever() && full.cause() != WriteBlockedTopic.Cause.RESERVE)
+                        .setIsNamespaceLimit(full.cause() == WriteBlockedTopic.Cause.NAMESPACE)
                         .setReserveBytes(full.limitBytes())));
-        leader.topicsAtRisk().stream()
-                .filter(risk -> risk.consequence() != TopicAtRisk.Consequence.SHORTENS_RETENTION)
+        Map<Boolean, List<TopicRisk>> risks = leader.topicsAtRisk().stream()
+                .collect(Collectors.partitioningBy(
+                        risk -> risk.consequence() == TopicAtRisk.Consequence.SHORTENS_RETENTION,
+                        Collectors.mapping(UnreadMessageReport::toProto, Collectors.toList())));
+        risks.forEach((shortensRetention, list) -> list.stream()
                 .limit(ITEMS_PER_LIST_MAX)
-                .forEach(risk -> response.addTopicsAtRisk(toProto(risk)));
+                .forEach(shortensRetention ? response::addRetentionRisks : response::addTopicsAtRisk));
+        leader.reserves().latestPolicy().ifPresent(policy -> response.setRetainedBytes(policy.retainedBytes()));
+        LocalHistory history = leader.state().localHistory();
+        response.setHistoryBytes(history.sizeBytes())
+                .setMissingHistoryFiles(
+                        history.missingFiles(HistoryFile.State.LIVE).size());
     }
 
     private static TopicRisk toProto(TopicAtRisk risk) {
+        boolean isLimitedByReserve = risk.topic().rejectsWhenFull()
+                && risk.shareBytes() <= risk.topic().reserveBytes();
         return TopicRisk.newBuilder()
                 .setTopic(risk.topic().name())
                 .setGroup(risk.backlog().slowestGroup().orElse(""))
                 .setUnreadBytes(risk.backlog().unreadBytes())
+                .setRetainedBytes(risk.backlog().retainedBytes())
+                .setKeepsForever(risk.topic().retainsForever() && !isLimitedByReserve)
                 .setShareBytes(risk.shareBytes())
                 .setIsProtected(risk.isBacklogProtected())
                 .setConsequence(
                         switch (risk.consequence()) {
                             case DELETES_UNREAD -> TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD;
                             case REJECTS_SENDS -> TopicRisk.Consequence.CONSEQUENCE_REJECTS_SENDS;
-                            case SHORTENS_RETENTION -> TopicRisk.Consequence.CONSEQUENCE_UNSPECIFIED;
+                            case SHORTENS_RETENTION -> TopicRisk.Consequence.CONSEQUENCE_SHORTENS_RETENTION;
                         })
                 .setLargestTopic(risk.largestBacklog().topic().name())
                 .setLargestStoredBytes(risk.largestBacklog().storedBytes())

@@ -99,34 +99,49 @@ public final class MetricCatalog {
             gauge("argosy_log_bytes", "Size of the log on disk"),
             gauge(
                     "argosy_log_limit_bytes",
-                    "Limit of the log: raft.maxBytes, or else the size that the free disk space allows"),
+                    "Limit of the log and the history files together: raft.maxBytes, or else the size that the free disk space allows"),
+            gauge("argosy_log_free_bytes", "That limit minus the size of the log and the history files"),
             gauge(
-                    "argosy_log_free_bytes",
-                    "Limit of the log minus its size. The oldest messages are deleted once less than a quarter of the"
-                            + " limit is free"),
+                    "argosy_retained_bytes",
+                    "Size of the retained messages of all topics. Beyond 70% of the limit, the largest topics lose their oldest messages"),
+            gauge("argosy_history_bytes", "Size of the history files on disk"),
+            counter(
+                    "argosy_history_written_bytes_total",
+                    "Bytes that this replica has written to history files as the leader"),
+            counter("argosy_history_read_bytes_total", "Bytes read from history files"),
+            gauge(
+                    "argosy_history_missing_files",
+                    "History files that this replica lacks or has found corrupt. It downloads them from another replica or the backup"),
             counter(
                     "argosy_log_throttled_total",
                     "Responses to sends that were delayed so that a trim can free space in time"),
-            gauge("argosy_reserve_pool_bytes", "Size of the reserve pool; 0 below feature level 16"),
-            gauge("argosy_reserve_pool_used_bytes", "Unread bytes of all protected topics"),
+            gauge(
+                    "argosy_reserve_pool_bytes",
+                    "Space that the reserves and the smallest unread backlogs may keep together; 0 below feature level 16"),
+            gauge("argosy_reserve_pool_used_bytes", "Unread bytes within the reserves and of the smallest backlogs"),
             gauge(
                     "argosy_topic_stored_bytes",
-                    "The topic's part of the log, plus its saved messages. This and the next four metrics need feature"
+                    "The topic's part of the log and the history files. This and the next six metrics need feature"
                             + " level 16, and cover the 10,000 topics with the most stored bytes",
+                    "topic"),
+            gauge("argosy_topic_retained_bytes", "Size of the topic's messages that can be read", "topic"),
+            gauge(
+                    "argosy_topic_oldest_message_timestamp_seconds",
+                    "Store time of the topic's oldest message, in Unix time; NaN if it has none",
                     "topic"),
             gauge(
                     "argosy_topic_unread_bytes",
                     "Size of the messages that the topic's slowest consumer group has not acknowledged, or of all its"
                             + " messages if it has no consumer group",
                     "topic"),
-            gauge("argosy_topic_saved_bytes", "Size of the topic's messages that were saved before a trim", "topic"),
+            gauge("argosy_topic_saved_bytes", "Size of the topic's retained messages that have left the log", "topic"),
             gauge(
                     "argosy_topic_reserve_share_bytes",
-                    "Unread bytes up to which the topic is protected, if no other topic changes",
+                    "Size at which the topic rejects sends, or else the unread bytes up to which it is protected, if no other topic changes",
                     "topic"),
             gauge(
                     "argosy_topic_protected",
-                    "1 while the reserve pool has room for all unread messages of the topic",
+                    "1 while a lack of space deletes none of the topic's unread messages",
                     "topic"),
             histogram(
                     "argosy_log_fsync_seconds",
@@ -235,14 +250,19 @@ public final class MetricCatalog {
             counter(
                     "argosy_group_deleted_unread_total",
                     "Messages deleted before the consumer group read them, because their retention period"
-                            + " ended or the log was full. Investigate any increase",
+                            + " ended or the storage was full. Investigate any increase",
                     "group",
                     "topic"),
             gauge(
                     "argosy_topic_at_risk",
-                    "1 for a topic whose unread messages take at least 80% of its share of the reserve pool, while the"
-                            + " log is at least half full or the topic has --when-full refuse. Only the leader"
-                            + " reports 1. The label largest_topic is then the topic that takes the most space in the log",
+                    "1 for a topic that takes at least 80% of the size at which it loses unread messages or rejects sends. Only the"
+                            + " leader reports 1. The label largest_topic is then the topic that takes the most space",
+                    "largest_topic",
+                    "topic"),
+            gauge(
+                    "argosy_topic_retention_at_risk",
+                    "1 for any other topic that takes at least 80% of the size at which it loses read messages before their"
+                            + " retention period ends. Only the leader reports 1",
                     "largest_topic",
                     "topic"),
             counter(
@@ -295,8 +315,7 @@ public final class MetricCatalog {
                     "Failed backup tasks, such as requests to the store; each is retried"),
             gauge(
                     "argosy_topics_full",
-                    "Topics that reject new messages because they retain unread messages for a consumer"
-                            + " group (leader only)"));
+                    "Topics that reject new messages because their undeletable messages fill their reserve or share (leader only)"));
 
     public enum Kind {
         GAUGE,

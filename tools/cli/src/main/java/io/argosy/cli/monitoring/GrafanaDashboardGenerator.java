@@ -50,7 +50,9 @@ final class GrafanaDashboardGenerator {
         PREFIXES_BY_ROW.put(
                 "Replicas",
                 List.of("argosy_raft_", "argosy_feature_", "argosy_clock_", "argosy_registration_", "argosy_namesrv_"));
-        PREFIXES_BY_ROW.put("Disks", List.of("argosy_log_", "argosy_scrub_", "argosy_disk_"));
+        PREFIXES_BY_ROW.put(
+                "Disks",
+                List.of("argosy_log_", "argosy_history_", "argosy_retained_", "argosy_scrub_", "argosy_disk_"));
         PREFIXES_BY_ROW.put("Processes", List.of(""));
     }
 

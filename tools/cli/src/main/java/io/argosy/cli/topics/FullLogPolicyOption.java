@@ -7,7 +7,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The {@code --when-full} option: whether a full log deletes a topic's oldest messages or rejects new ones. */
+/** The {@code --when-full} option: whether a lack of space deletes a topic's oldest messages or rejects new ones. */
 final class FullLogPolicyOption {
 
     private static final String DELETE_OLDEST = "delete-oldest";
@@ -19,7 +19,7 @@ final class FullLogPolicyOption {
             converter = Converter.class,
             completionCandidates = Completions.class,
             description = "What the broker does when the topic's unread messages exceed its reserve or share. '"
-                    + DELETE_OLDEST + "' (default) deletes the oldest messages once the log is full. '" + REFUSE
+                    + DELETE_OLDEST + "' (default) deletes the oldest messages once the storage is full. '" + REFUSE
                     + "' keeps the unread messages and rejects new ones")
     private WhenFull policy = WhenFull.WHEN_FULL_UNSPECIFIED;
 

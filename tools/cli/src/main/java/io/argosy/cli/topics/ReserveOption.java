@@ -12,8 +12,8 @@ final class ReserveOption {
             names = "--reserve",
             paramLabel = "SIZE",
             converter = ReserveConverter.class,
-            description = "Space for the topic's unread messages in the reserve pool of each broker group that hosts"
-                    + " it, such as 2GiB, or 'none' (default). A full log deletes no unread messages that fit. With"
+            description = "Space that the topic keeps in each broker group that hosts it, such as 2GiB, or 'none'"
+                    + " (default). A lack of space deletes no unread messages that fit. With"
                     + " --when-full refuse, sends are rejected once unread messages fill the reserve")
     private @Nullable Long bytes;
 

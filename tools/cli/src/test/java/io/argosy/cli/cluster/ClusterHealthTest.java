@@ -293,7 +293,7 @@ final class ClusterHealthTest {
 
         assertThatSingleLine(
                         problems(observedReplica(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
-                .contains("its log has reached raft.maxBytes (5010 bytes)");
+                .contains("its log and history files have reached raft.maxBytes (5010 bytes)");
         assertThatSingleLine(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
                 .contains("its disk is full, with 100 bytes left");
         assertThatSingleLine(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
@@ -439,6 +439,28 @@ final class ClusterHealthTest {
                 .containsExactly(
                         "topic payments rejects new messages, because it must keep the messages that consumer group settle has not"
                                 + " read; start more consumers of settle");
+    }
+
+    @Test
+    void fullForeverTopicIsNotBlamedOnItsConsumers() {
+        var events = FullTopic.newBuilder()
+                .setTopic("events")
+                .setGroup("settle")
+                .setReserveBytes(1024)
+                .setIsShare(true)
+                .setKeepsForever(true)
+                .setIsNamespaceLimit(true);
+        assertThatSingleLine(problems(observedReplica(leader().addFullTopics(events))))
+                .contains("forever", "--storage of its namespace", "argosy topic truncate")
+                .doesNotContain("settle");
+    }
+
+    @Test
+    void missingHistoryFilesAreCorruptionOnlyIfNoReplicaHasAllFiles() {
+        ObservedReplica lacking = observedReplica(leader().setHollow(true).setMissingHistoryFiles(2));
+        assertThatSingleLine(problems(lacking, FOLLOWER_2))
+                .contains("2 missing or corrupt history files, which it downloads");
+        assertThatSingleLine(problems(lacking)).contains("no running replica has all files");
     }
 
     @Test

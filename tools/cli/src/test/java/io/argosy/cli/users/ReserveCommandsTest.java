@@ -61,7 +61,9 @@ final class ReserveCommandsTest extends ClusterPerClass {
         assertThat(reservedSpaceOf("payments")).isEqualTo("2MiB");
 
         assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
-                .contains("a reserve of 16GiB does not fit: the reserve pool", "other topics have reserved 2MiB");
+                .contains(
+                        "a reserve of 16GiB does not fit: the limit for all reserves",
+                        "other topics have reserved 2MiB");
         assertThat(reservedSpaceOf("large")).isEmpty();
         for (String size : new String[] {"17GiB", "100", "1GB", "-1MiB"}) {
             assertThat(runRejected(CliExitCodes.USAGE, "topic alter payments --reserve=" + size))

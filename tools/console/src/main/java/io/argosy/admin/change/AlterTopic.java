@@ -93,6 +93,10 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         if (request.hasRetentionBytes()) {
             loweredSizeLimitNote(responses).ifPresent(notes::add);
         }
+        replies.stream()
+                .filter(reply -> !reply.response().getSpaceWarning().isEmpty())
+                .forEach(reply -> notes.add("warning: " + reply.response().getSpaceWarning() + " in broker group "
+                        + reply.group().name()));
         if (request.getType() == TopicType.TOPIC_TYPE_PRIORITY) {
             notes.add("warning: the queues of topic " + request.getName() + " are now priority levels. Stored messages"
                     + " have the level of their queue, and sends without a priority are rejected");

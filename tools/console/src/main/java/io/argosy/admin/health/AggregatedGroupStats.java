@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
  * The statistics of a consumer group, aggregated over all broker groups.
  *
  * @param hasStats whether all broker groups reported statistics
+ * @param hasUnknownLag whether the backlogs leave out a queue that has messages but no committed offset
  * @param cumulativeMessageCounts the cumulative message counts by broker group and topic; empty unless {@code hasStats}
  * @param totalBacklog the backlog in all topics
  * @param subscribedBacklog the backlog in the topics that are not in {@code abandonedTopics}
@@ -35,6 +36,7 @@ import java.util.stream.Collectors;
  */
 public record AggregatedGroupStats(
         boolean hasStats,
+        boolean hasUnknownLag,
         Optional<PausedGroup> pause,
         Map<String, MessageCounts> cumulativeMessageCounts,
         Backlog totalBacklog,
@@ -170,6 +172,7 @@ public record AggregatedGroupStats(
                 && rows.stream().allMatch(row -> row.group().statistics().isPresent());
         return new AggregatedGroupStats(
                 hasStats,
+                topics.stream().anyMatch(part -> part.stats().getHasUnknownLag()),
                 rows.stream().flatMap(row -> row.group().pause().stream()).findFirst(),
                 hasStats ? cumulativeMessageCountsOf(rows) : Map.of(),
                 Backlog.of(rows.stream().map(GroupStatsSample::totalLag).toList()),

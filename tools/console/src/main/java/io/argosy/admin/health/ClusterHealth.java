@@ -276,9 +276,27 @@ public record ClusterHealth(List<HealthIssue> issues) {
         if (status.getDamageCount() > 0) {
             issues.add(replica.newHealthIssue(HealthIssueKind.DAMAGE, " " + corruptionSummary(status)));
         }
+        if (status.getMissingHistoryFiles() > 0) {
+            issues.add(missingHistoryIssue(replica, status, observed));
+        }
         catchUpText(replica, status, observed)
                 .ifPresent(text -> issues.add(replica.newHealthIssue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
         return issues;
+    }
+
+    private static HealthIssue missingHistoryIssue(
+            ObservedReplica replica, DescribeReplicaResponse status, List<ObservedReplica> observed) {
+        String has = " has "
+                + TextFormatting.formatCount(status.getMissingHistoryFiles(), "missing or corrupt history file");
+        return ObservedReplica.statusResponsesOf(replica.group(), observed).stream()
+                        .anyMatch(other -> other.getMissingHistoryFiles() == 0)
+                ? replica.newHealthIssue(
+                        HealthIssueKind.REPLICA_CATCHES_UP, has + ", which it downloads from the other replicas")
+                : replica.newHealthIssue(
+                        HealthIssueKind.DAMAGE,
+                        has
+                                + ", and no running replica has all files. If this persists, start the stopped replicas, or see"
+                                + " docs/operate/troubleshooting.md");
     }
 
     private static Optional<String> catchUpText(
@@ -286,7 +304,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         if (status.hasCatchup()) {
             return Optional.of(" is fetching " + formatCatchUpProgress(status.getCatchup()));
         }
-        if (status.getHollow() && status.getDamageCount() == 0) {
+        if (status.getHollow() && status.getDamageCount() == 0 && status.getMissingHistoryFiles() == 0) {
             return Optional.of(" is missing the log before entry " + status.getFirstIndex());
         }
         return ObservedReplica.leaderOf(replica.group(), observed)
@@ -300,8 +318,10 @@ public record ClusterHealth(List<HealthIssue> issues) {
         if (status.getDiskBytes() == 0) { // Older brokers do not report the disk size.
             return "its log has reached raft.maxBytes, or its disk is full.";
         }
-        return status.getLogMaxBytes() > 0 && status.getLogMaxBytes() - status.getLogBytes() < status.getDiskFreeBytes()
-                ? "its log has reached raft.maxBytes (" + status.getLogMaxBytes()
+        return status.getLogMaxBytes() > 0
+                        && status.getLogMaxBytes() - status.getLogBytes() - status.getHistoryBytes()
+                                < status.getDiskFreeBytes()
+                ? "its log and history files have reached raft.maxBytes (" + status.getLogMaxBytes()
                         + " bytes). Raise that limit, or find the largest topics with 'argosy topic list'."
                 : "its disk is full, with " + status.getDiskFreeBytes() + " bytes left. Free up disk space.";
     }

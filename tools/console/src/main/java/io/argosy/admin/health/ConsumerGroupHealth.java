@@ -8,6 +8,8 @@ public enum ConsumerGroupHealth {
     UNKNOWN,
     /** The consumer group keeps up: only recent and in-flight messages are unacknowledged. */
     KEEPS,
+    /** No known lag, but a queue has messages and no committed offset. Only the console reports this state. */
+    NO_OFFSET,
     PAUSED,
     /** Every delivery from one of the consumer group's topics fails, so the broker has throttled delivery. */
     ALL_FAIL,

@@ -203,7 +203,7 @@ public final class ConsumerGroupHealthRules {
 
     private Optional<HealthIssue> issueForHealthState() {
         return switch (measurements.healthState()) {
-            case UNKNOWN, KEEPS, ALL_FAIL, REFUSED_FILTER, CONFLICT, FAILING, ABSENT_FILTER, LEFT_TOPIC ->
+            case UNKNOWN, KEEPS, NO_OFFSET, ALL_FAIL, REFUSED_FILTER, CONFLICT, FAILING, ABSENT_FILTER, LEFT_TOPIC ->
                 Optional.empty();
             case PAUSED -> stats.pause().map(this::pausedIssue);
             case NO_CONSUMER -> Optional.of(noConsumerIssue());

@@ -1,5 +1,6 @@
 package io.argosy.admin.health;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.proto.v1.DeletedUnread;
@@ -16,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Detects unread messages that are at risk, were deleted by retention, or block new messages. */
+/** Detects messages that are at risk, were deleted unread, or block new messages. */
 public final class UnreadRetentionIssues {
 
     /** The most topics that are named in issues of one kind, per broker group. The metrics cover the others. */
@@ -36,6 +37,11 @@ public final class UnreadRetentionIssues {
                             .noneMatch(full -> full.getTopic().equals(risk.getTopic())))
                     .limit(TOPICS_SHOWN_MAX)
                     .forEach(risk -> issues.add(atRiskIssue(risk)));
+            status.getRetentionRisksList().stream()
+                    .sorted(Comparator.comparingLong(TopicRisk::getRetainedBytes)
+                            .reversed())
+                    .limit(TOPICS_SHOWN_MAX)
+                    .forEach(risk -> issues.add(retentionAtRiskIssue(risk)));
         }
         Map<String, Long> deadLetters = new TreeMap<>();
         List<DeletedUnread> withoutGroup = new ArrayList<>();
@@ -76,22 +82,26 @@ public final class UnreadRetentionIssues {
     }
 
     private static HealthIssue atRiskIssue(TopicRisk risk) {
-        String amounts = TextFormatting.formatSize(risk.getUnreadBytes()) + " unread; its share is "
-                + TextFormatting.formatSize(risk.getShareBytes());
+        String amounts = (risk.getKeepsForever()
+                        ? TextFormatting.formatSize(risk.getRetainedBytes()) + " retained"
+                        : TextFormatting.formatSize(risk.getUnreadBytes()) + " unread")
+                + "; its share is " + TextFormatting.formatSize(risk.getShareBytes());
         String description = switch (risk.getConsequence()) {
             case CONSEQUENCE_REJECTS_SENDS ->
-                "will reject new messages when its reserve is full, or its share if it has no reserve (" + amounts
-                        + ").";
+                risk.getKeepsForever()
+                        ? "keeps its messages forever, and will reject new ones when its share is full (" + amounts
+                                + ")."
+                        : "will reject new messages when its reserve is full, or its share if it has no reserve ("
+                                + amounts + ").";
             case CONSEQUENCE_BLOCKS_TRIM ->
                 describeRetentionProtection(risk, amounts)
                         + " Without protection, its unread messages keep a full log from being trimmed, and all topics then reject new messages.";
             default ->
                 describeRetentionProtection(risk, amounts)
-                        + " Without protection, its unread messages are deleted when the log is full.";
+                        + " Without protection, its unread messages are deleted when the storage is full.";
         };
         boolean isLargest = risk.getLargestTopic().equals(risk.getTopic());
-        String largest = isLargest ? "It also" : "Topic " + risk.getLargestTopic();
-        // The backlog of the topic that fills the log is usually larger than the whole pool.
+        // The backlog of the topic that fills the storage is usually larger than any possible reserve.
         String space = isLargest && !risk.getIsProtected()
                 ? ", or raise raft.maxBytes."
                 : ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
@@ -102,18 +112,52 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.TOPIC_AT_RISK,
                 risk.getTopic(),
-                "topic " + risk.getTopic() + " " + description + " " + largest + " takes the most space in the log ("
-                        + TextFormatting.formatSize(risk.getLargestStoredBytes()) + ").",
-                reader + space,
-                JsonDocuments.newObject()
-                        .put("topic", risk.getTopic())
-                        .put("group", risk.getGroup())
-                        .put("unreadBytes", risk.getUnreadBytes())
-                        .put("shareBytes", risk.getShareBytes())
-                        .put("protected", risk.getIsProtected())
-                        .put("consequence", risk.getConsequence().name().replace("CONSEQUENCE_", ""))
-                        .put("largestTopic", risk.getLargestTopic())
-                        .put("largestTopicBytes", risk.getLargestStoredBytes()));
+                "topic " + risk.getTopic() + " " + description + " " + describeLargestTopic(risk),
+                risk.getKeepsForever()
+                        ? "Raise raft.maxBytes or the --storage of its namespace, or delete old messages: "
+                                + truncateCommand(risk.getTopic())
+                        : reader + space,
+                riskDetails(risk));
+    }
+
+    private static HealthIssue retentionAtRiskIssue(TopicRisk risk) {
+        return new HealthIssue(
+                HealthIssueKind.RETENTION_AT_RISK,
+                risk.getTopic(),
+                "topic " + risk.getTopic() + " retains " + TextFormatting.formatSize(risk.getRetainedBytes())
+                        + ". Beyond its share of " + TextFormatting.formatSize(risk.getShareBytes())
+                        + ", its read messages are deleted before their retention period ends. "
+                        + describeLargestTopic(risk),
+                "Raise raft.maxBytes or the --storage of its namespace, or shorten the retention of the largest topics.",
+                riskDetails(risk));
+    }
+
+    private static String truncateCommand(String topic) {
+        return "argosy topic truncate --before TIME " + ShellQuoting.quoteLastArgument(topic);
+    }
+
+    private static String describeLargestTopic(TopicRisk risk) {
+        return (risk.getLargestTopic().equals(risk.getTopic()) ? "It also" : "Topic " + risk.getLargestTopic())
+                + " takes the most space (" + TextFormatting.formatSize(risk.getLargestStoredBytes()) + ").";
+    }
+
+    private static ObjectNode riskDetails(TopicRisk risk) {
+        return JsonDocuments.newObject()
+                .put("topic", risk.getTopic())
+                .put(
+                        "group",
+                        risk.getKeepsForever()
+                                        || risk.getConsequence() == TopicRisk.Consequence.CONSEQUENCE_SHORTENS_RETENTION
+                                ? ""
+                                : risk.getGroup())
+                .put("unreadBytes", risk.getUnreadBytes())
+                .put("retainedBytes", risk.getRetainedBytes())
+                .put("shareBytes", risk.getShareBytes())
+                .put("protected", risk.getIsProtected())
+                .put("forever", risk.getKeepsForever())
+                .put("consequence", risk.getConsequence().name().replace("CONSEQUENCE_", ""))
+                .put("largestTopic", risk.getLargestTopic())
+                .put("largestTopicBytes", risk.getLargestStoredBytes());
     }
 
     private static String describeRetentionProtection(TopicRisk risk, String amounts) {
@@ -139,11 +183,29 @@ public final class UnreadRetentionIssues {
                 loss.getTopic(),
                 "topic " + loss.getTopic() + " lost " + TextFormatting.formatCount(loss.getMessages(), "message")
                         + " that no consumer group had started to read.",
-                "Start its consumers. If the log was full, raise raft.maxBytes or the topic's reserve; otherwise increase its retention.",
+                "Start its consumers. If the storage was full, raise raft.maxBytes or the topic's reserve; otherwise increase its retention.",
                 JsonDocuments.newObject().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 
     private static HealthIssue fullTopicIssue(FullTopic full, boolean stopsAll) {
+        String limit = full.getIsNamespaceLimit()
+                ? "the --storage of its namespace"
+                : full.getIsShare() ? "raft.maxBytes" : "the topic's --reserve";
+        ObjectNode details = JsonDocuments.newObject()
+                .put("group", full.getKeepsForever() ? "" : full.getGroup())
+                .put("topic", full.getTopic())
+                .put("forever", full.getKeepsForever())
+                .put("limit", full.getIsNamespaceLimit() ? "namespace" : full.getIsShare() ? "share" : "reserve");
+        if (full.getKeepsForever()) {
+            return new HealthIssue(
+                    HealthIssueKind.TOPIC_FULL,
+                    full.getTopic(),
+                    "topic " + full.getTopic()
+                            + " rejects new messages, because it keeps its messages forever, and they fill its share of "
+                            + TextFormatting.formatSize(full.getReserveBytes()) + ".",
+                    "Raise " + limit + ", or delete old messages: " + truncateCommand(full.getTopic()),
+                    details);
+        }
         boolean hasGroup = !full.getGroup().isEmpty();
         boolean reserveFull = full.getReserveBytes() > 0;
         String unread = "the messages that "
@@ -160,9 +222,9 @@ public final class UnreadRetentionIssues {
                                 ? ". Later messages in the log cannot be deleted either, which blocks all topics"
                                 : "")
                         + (hasGroup ? "; start more consumers of " + full.getGroup() : "; start a consumer")
-                        + (reserveFull ? ", or raise the topic's --reserve" : ""),
+                        + (reserveFull ? ", or raise " + limit : ""),
                 "",
-                JsonDocuments.newObject().put("group", full.getGroup()).put("topic", full.getTopic()));
+                details);
     }
 
     private static HealthIssue lostUnreadIssue(DeletedUnread lost) {

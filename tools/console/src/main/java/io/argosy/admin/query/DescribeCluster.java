@@ -237,6 +237,28 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                     "LOG MIB",
                     row -> row.replicaStatusField(status -> status.getLogBytes() >> 20),
                     STATUS_COLUMN.withHideOrder(5))
+            .json("historyBytes", row -> row.replicaStatusField(DescribeReplicaResponse::getHistoryBytes))
+            .column(
+                    "HISTORY MIB",
+                    row -> row.observed
+                            .status()
+                            .filter(status -> status.getHistoryBytes() > 0)
+                            .map(status -> status.getHistoryBytes() >> 20),
+                    ColumnLayout.SPARSE.withHideOrder(5))
+            .json("missingHistoryFiles", row -> row.replicaStatusField(DescribeReplicaResponse::getMissingHistoryFiles))
+            .json(
+                    "retainedBytes",
+                    row -> row.observed
+                            .status()
+                            .filter(DescribeReplicaResponse::hasRetainedBytes)
+                            .map(DescribeReplicaResponse::getRetainedBytes))
+            .column(
+                    "RETAINED MIB",
+                    row -> row.observed
+                            .status()
+                            .map(status -> status.getRetainedBytes() >> 20)
+                            .filter(mebibytes -> mebibytes > 0),
+                    ColumnLayout.SPARSE.withHideOrder(6))
             .json("disk", row -> row.replicaStatusField(DescribeReplicaResponse::getDiskState))
             .json(
                     "diskFreeBytes",

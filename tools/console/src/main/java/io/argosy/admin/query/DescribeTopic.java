@@ -42,10 +42,12 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .columnAndJson("BROKER GROUP", "brokerGroup", StorageUsage::brokerGroup)
             .json(StorageUsage::usage, TopicUsage.JSON_FIELDS)
             .column("STORED", space -> space.usage.formatStoredBytes())
+            .column("RETAINED", space -> space.usage.formatRetainedBytes(), ColumnLayout.SPARSE.withHideOrder(3))
             .column("UNREAD", space -> space.usage.formatUnreadBytes())
-            .column("SAVED", space -> space.usage.formatBytesSavedFromRetention(), ColumnLayout.PLAIN.withHideOrder(1))
+            .column("MOVED", space -> space.usage.formatMovedBytes(), ColumnLayout.PLAIN.withHideOrder(1))
             .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.withHideOrder(2))
-            .column("PROTECTED", space -> space.usage.formatUnreadProtection());
+            .column("PROTECTED", space -> space.usage.formatUnreadProtection())
+            .column("OLDEST MESSAGE", space -> space.usage.oldestMessageAt(), ColumnLayout.SPARSE.withHideOrder(4));
 
     /**
      * The description of the topic.

@@ -173,6 +173,8 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "PROTECTED",
                     row -> row.usageCell(TopicUsage::formatUnreadProtection),
                     ColumnLayout.SPARSE.atPosition(5).withHideOrder(7))
+            .column("RETAINED", row -> row.usage().formatRetainedBytes(), ColumnLayout.SPARSE.withHideOrder(1))
+            .column("OLDEST MESSAGE", row -> row.usage().oldestMessageAt(), ColumnLayout.SPARSE.withHideOrder(2))
             .column(
                     "TOTAL STORED",
                     row -> row.totalUsage.map(TopicUsage::formatStoredBytes),

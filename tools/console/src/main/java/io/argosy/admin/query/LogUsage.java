@@ -9,18 +9,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The space in the log and in the reserve pool of a broker group. */
+/** The space in the log and the history files of a broker group. */
 public record LogUsage(String brokerGroup, LogSpace space) {
 
     public static final OutputFields<LogUsage> FIELDS = new OutputFields<LogUsage>()
             .columnAndJson("BROKER GROUP", "brokerGroup", LogUsage::brokerGroup)
             .json("logBytes", log -> log.space.getLogBytes())
+            .json("historyBytes", log -> log.space.getHistoryBytes())
+            .json("retainedBytes", LogUsage::retainedBytes)
             .json("freeBytes", log -> log.space.getFreeBytes())
             .json("limitBytes", log -> log.space.getLimitBytes())
             .json("trimBytes", log -> log.space.getTrimBytes())
             .json("poolBytes", log -> log.spaceIfReservePoolExists().map(LogSpace::getPoolBytes))
             .json("poolUsedBytes", log -> log.spaceIfReservePoolExists().map(LogSpace::getPoolUsedBytes))
             .column("LOG SIZE", log -> TextFormatting.formatSize(log.space.getLogBytes()))
+            .column("HISTORY", log -> TextFormatting.formatSize(log.space.getHistoryBytes()))
+            .column(
+                    "RETAINED",
+                    log -> log.retainedBytes().map(TextFormatting::formatSize),
+                    ColumnLayout.SPARSE.withHideOrder(4))
             .column("LOG FREE", log -> TextFormatting.formatSize(log.space.getFreeBytes()))
             .column(
                     "LOG LIMIT",
@@ -31,7 +38,7 @@ public record LogUsage(String brokerGroup, LogSpace space) {
                     log -> TextFormatting.formatSize(log.space.getTrimBytes()),
                     ColumnLayout.PLAIN.withHideOrder(2))
             .column(
-                    "RESERVE POOL USED",
+                    "RESERVES USED",
                     log -> log.spaceIfReservePoolExists()
                             .map(pool -> TextFormatting.formatSize(pool.getPoolUsedBytes()) + " of "
                                     + TextFormatting.formatSize(pool.getPoolBytes())),
@@ -44,6 +51,10 @@ public record LogUsage(String brokerGroup, LogSpace space) {
                 .log()
                 .ifPresent(space -> byGroup.putIfAbsent(row.brokerGroup(), new LogUsage(row.brokerGroup(), space))));
         return List.copyOf(byGroup.values());
+    }
+
+    private Optional<Long> retainedBytes() {
+        return Optional.of(space).filter(LogSpace::hasRetainedBytes).map(LogSpace::getRetainedBytes);
     }
 
     private Optional<LogSpace> spaceIfReservePoolExists() {

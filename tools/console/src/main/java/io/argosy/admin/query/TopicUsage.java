@@ -3,6 +3,7 @@ package io.argosy.admin.query;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.proto.v1.TopicSpace;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
@@ -19,6 +20,8 @@ public record TopicUsage(Optional<TopicSpace> space) {
     /** The JSON fields, each of which is omitted if its value is unknown. */
     public static final OutputFields<TopicUsage> JSON_FIELDS = new OutputFields<TopicUsage>()
             .json("storedBytes", TopicUsage::storedBytes)
+            .json("retainedBytes", TopicUsage::retainedBytes)
+            .json("oldestMessageAt", TopicUsage::oldestMessageAt)
             .json("unreadBytes", TopicUsage::unreadBytes)
             .json("bytesAreLowerBounds", usage -> usage.space.map(TopicSpace::getLowerBound))
             .json("savedBytes", usage -> usage.space.map(TopicSpace::getSavedBytes))
@@ -40,6 +43,14 @@ public record TopicUsage(Optional<TopicSpace> space) {
                 .setUnreadBytes(sum(known, TopicSpace::getUnreadBytes))
                 .setSavedBytes(sum(known, TopicSpace::getSavedBytes))
                 .setLowerBound(known.size() < parts.size() || known.stream().anyMatch(TopicSpace::getLowerBound));
+        if (known.stream().allMatch(TopicSpace::hasRetainedBytes)) {
+            sum.setRetainedBytes(sum(known, TopicSpace::getRetainedBytes));
+        }
+        known.stream()
+                .mapToLong(TopicSpace::getOldestMessageMillis)
+                .filter(millis -> millis != 0)
+                .min()
+                .ifPresent(sum::setOldestMessageMillis);
         if (parts.stream().allMatch(part -> part.protectedUnreadBytesMax().isPresent())) {
             sum.setShareBytes(sum(known, TopicSpace::getShareBytes));
         }
@@ -63,6 +74,16 @@ public record TopicUsage(Optional<TopicSpace> space) {
         return space.map(TopicSpace::getUnreadBytes);
     }
 
+    private Optional<Long> retainedBytes() {
+        return space.filter(TopicSpace::hasRetainedBytes).map(TopicSpace::getRetainedBytes);
+    }
+
+    Optional<Instant> oldestMessageAt() {
+        return space.map(TopicSpace::getOldestMessageMillis)
+                .filter(millis -> millis != 0)
+                .map(DeletedResource::toInstant);
+    }
+
     private Optional<Long> protectedUnreadBytesMax() {
         return space.filter(TopicSpace::hasShareBytes).map(TopicSpace::getShareBytes);
     }
@@ -75,11 +96,16 @@ public record TopicUsage(Optional<TopicSpace> space) {
         return formatSize(TopicSpace::getStoredBytes);
     }
 
+    /** Returns empty if the broker is too old to report the size. */
+    Optional<String> formatRetainedBytes() {
+        return retainedBytes().map(any -> formatSize(TopicSpace::getRetainedBytes));
+    }
+
     String formatUnreadBytes() {
         return formatSize(TopicSpace::getUnreadBytes);
     }
 
-    String formatBytesSavedFromRetention() {
+    String formatMovedBytes() {
         return space.map(known -> TextFormatting.formatSize(known.getSavedBytes()))
                 .orElse(UNKNOWN);
     }

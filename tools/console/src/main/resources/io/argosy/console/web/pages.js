@@ -7,12 +7,12 @@ import { actionButton } from './dialog.js';
 import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link, messageLink, originQuery } from './navigation.js';
 import { logSection, spaceCells, spaceColumns, spaceFigures } from './space.js';
-import { issueLink, issueShape, issueTexts, issueTitle, noLagHeadline } from './troubles.js';
+import { issueLink, issueShape, issueTexts, issueTitle, noLagHeadline, unknownLagHeadline } from './troubles.js';
 
 // ---------------------------------------------------------------- consumer group states
 
 const states = {
-  UNKNOWN: () => state('none', L('unknown', '未知')),
+  UNKNOWN: () => state('none', L('unknown', '未知')), NO_OFFSET: () => state('none', L('lag unknown', '堆积未知')),
   GROWS: () => state('wrong', L('falling behind', '越落越多')), STANDS: () => state('wrong', L('stalled', '停滞')), NO_CONSUMER: () => state('wrong', L('no consumers', '没有消费者')),
   SHRINKS: () => state('late', L('catching up', '正在追赶')), LATE: () => state('late', L('lagging', '落后')), PAUSED: () => state('rest', L('paused', '已暂停')), KEEPS: () => state('well', L('keeping up', '正常')),
   REFUSED_FILTER: () => state('wrong', L('filter rejected', '过滤条件被拒绝')), LEFT_TOPIC: () => state('late', L('abandoned topic', '不再读取某主题')),
@@ -20,7 +20,7 @@ const states = {
   ALL_FAIL: () => state('wrong', L('all failing', '全部失败')), FAILING: () => state('late', L('some failing', '有消息失败')), ABSENT_FILTER: () => state('late', L('unused filter', '过滤条件无人使用')),
 };
 
-const catchUpTime = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : g.state === 'KEEPS' || g.lag === 0 ? L('now', '已追平') : '–');
+const catchUpTime = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : g.state === 'KEEPS' || (g.lag === 0 && g.state !== 'NO_OFFSET') ? L('now', '已追平') : '–');
 
 const oldestAge = g => (g.lag === 0 ? noValue() : Number.isFinite(g.lagSeconds) ? duration(g.lagSeconds) : '–');
 
@@ -270,6 +270,7 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
     PAUSED: () => say('The consumer group is paused. The lag is {lag}.', '已暂停，堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     NO_CONSUMER: () => say('No consumers are connected. The lag is {lag}.', '没有消费者，堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     KEEPS: () => noLagHeadline(a.reasons, d.queues || []),
+    NO_OFFSET: unknownLagHeadline,
     ALL_FAIL: () => say('All messages are failing, so delivery is backing off. The lag is {lag}.', '消息全部处理失败，消费组在等待。堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     FAILING: () => L('Some messages have failed and are being retried.', '有消息处理失败，正在重试。'),
     ABSENT_FILTER: () => L('One filter of this consumer group has no connected consumer.', '有过滤条件目前没有消费者使用。'),
@@ -503,9 +504,9 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
           command: v => ['argosy', 'raft', 'transfer', ...option('--broker-group', g.name), ...(v.to ? ['--to', v.to] : [])], verb: L('Transfer', '移交'), done: L('Leadership transferred.', '已移交。'),
         }))),
       g.leaving && drainStatus(g, a.left[g.name]),
-      table([{ en: 'Replica', zh: '副本', wide: true }, { en: 'State', zh: '状态' }, { en: 'Last index', zh: '最新索引', num: true }, { en: 'Entries behind', zh: '落后条目数', num: true, less: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'Disk', zh: '磁盘' }, { en: 'Free space', zh: '可用空间', num: true, less: true }, { en: 'Version', zh: '版本', less: true }],
+      table([{ en: 'Replica', zh: '副本', wide: true }, { en: 'State', zh: '状态' }, { en: 'Last index', zh: '最新索引', num: true }, { en: 'Entries behind', zh: '落后条目数', num: true, less: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'History files', zh: '历史文件', num: true, less: true }, { en: 'Disk', zh: '磁盘' }, { en: 'Free space', zh: '可用空间', num: true, less: true }, { en: 'Version', zh: '版本', less: true }],
         g.replicas.map(r => [h('span.replica', {}, h('b', {}, `${g.name}/${r.replicaId}`), h('small', {}, r.clientAddress)), r.problem ? state('wrong', L('no response', '无应答')) : role(g, r),
-          r.lastIndex === undefined ? '–' : n(r.lastIndex), r.appliedIndex === undefined || !g.leaderId ? '–' : n(Math.max(0, Math.max(...g.replicas.map(x => x.commitIndex || 0)) - r.appliedIndex)), size(r.logBytes), r.disk === undefined ? '–' : disks[r.disk]?.() ?? state('wrong', r.disk), size(r.diskFreeBytes), r.argosy || '–']), g.name))),
+          r.lastIndex === undefined ? '–' : n(r.lastIndex), r.appliedIndex === undefined || !g.leaderId ? '–' : n(Math.max(0, Math.max(...g.replicas.map(x => x.commitIndex || 0)) - r.appliedIndex)), size(r.logBytes), size(r.historyBytes), r.disk === undefined ? '–' : disks[r.disk]?.() ?? state('wrong', r.disk), size(r.diskFreeBytes), r.argosy || '–']), g.name))),
   ];
 });
 

@@ -11,10 +11,13 @@ const reasons = t => `${argosy('dlq', 'reasons', ...positional(t.thing))} 会给
 
 const align = '请让组内所有消费者的订阅保持一致，或为每种订阅使用单独的消费组。';
 const consequences = {
-  DELETES_UNREAD: '超出后，日志写满时会删除它的未读消息。',
-  REJECTS_SENDS: '预留空间用完后，它会拒绝新消息。',
+  DELETES_UNREAD: '超出后，存储写满时会删除它的未读消息。',
+  REJECTS_SENDS: '预留空间或份额用完后，它会拒绝新消息。',
   BLOCKS_TRIM: '超出后，它的未读消息会使写满的日志无法清理，所有主题都会拒绝新消息。',
 };
+const limits = { reserve: '该主题的 --reserve', share: 'raft.maxBytes', namespace: '其命名空间的 --storage' };
+const truncate = t => `或删除旧消息：${argosy('topic', 'truncate', '--before', 'TIME', ...positional(t.topic))}`;
+const largest = t => `占用空间最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`;
 const details = '详情见 argosy cluster status';
 
 /**
@@ -24,13 +27,14 @@ const details = '详情见 argosy cluster status';
 const words = {
   NO_BROKER: ['No broker{of} is responding', '{of}没有 broker 应答', () => ['消息无法收发。', `请启动 broker。已在运行的会在运维端口的 /readyz 说明它在等待什么。${details}`]],
   NO_LEADER: ['{t} has no leader', '{t} 没有主节点', () => ['选不出主节点，消息无法收发：需要多数副本在线并能互相连接。', `请启动已停止的副本。只有永久丢失的磁盘过多时，才用 argosy raft recover 以剩下的副本继续。${details}`]],
-  NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['日志已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
-  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大该主题的 --reserve。`]],
+  NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
+  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} 永久保留消息，它的份额已用完。`, `请调大 ${limits[t.limit]}，${truncate(t)}`]
+    : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limits[t.limit]}。`])],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
     : [`已有 ${duration(t.silentMillis / 1000)}没有应答主节点。没有丢失消息；${t.spare ? `还可以承受 ${t.spare} 个副本故障` : '再有一个副本故障，写入就会停止'}。`, t.runs ? '它仍在运行：请检查它与其他副本之间的网络。' : '请启动它，或检查它的机器。'])],
   REPLICA_UNASKED: ['The admin port of replica {t} is unreachable', '无法连接副本 {t} 的管理端口', t => ['它可能仍在运行，但没有回答这里的请求。', '请检查从这里到它的管理端口的连接。', t.what]],
   DATA_LOST: ['Replica {t} has lost its data', '副本 {t} 丢失了数据', t => ['它的目录被清空，或磁盘被更换，这个 id 不能再用。', `请用新 id 的副本替换它：argosy raft replace --replica ${t.thing.split('/').at(-1)} --with N --peer HOST:PORT`]],
-  DAMAGE: ['Replica {t} has corrupt data', '副本 {t} 的磁盘有损坏', () => ['日志中损坏的条目不会从这个副本读出。', `如果有其他副本，会自动从它们那里修复。${details}`]],
+  DAMAGE: ['Replica {t} has corrupt data', '副本 {t} 的磁盘有损坏', () => ['损坏的日志条目或历史文件不会从这个副本读出。', `如果有其他副本，会自动从它们那里修复。${details}`]],
   NAME_TAKEN: ['Two processes use the same identity', '两个进程使用同一个身份', t => ['其中一个被拒绝加入集群。', '请停止多余的进程，或改正它的配置。', t.what]],
   SECRETS_DIFFER: ['Servers have different cluster secrets', '服务器的集群密钥不一致', t => ['密钥不同的服务器无法互相连接。', '请改正 secretFile 指向的文件，几秒内生效。', t.what]],
   CLOCK_WRONG: ['The clock of replica {t} is wrong', '副本 {t} 的时钟不准', t => ['它的时钟与其他副本相差太多。', '请校准时钟。', t.what]],
@@ -72,9 +76,11 @@ const words = {
   LATE: ['{t} is lagging', '{t} 落后', t => (t.taking === null ? [unread(t), `${argosy('group', 'explain', ...positional(t.thing))} 会测量消费速度。`]
     : [`${unread(t)}在测量的 ${n(t.seconds)} 秒内没有确认任何消息。`, `消费者可能每条消息都要处理很久：${argosy('group', 'explain', '--for', '1m', ...positional(t.thing))} 会给出更多信息。`])],
   SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${duration(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
-  REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志。', `请等它完成。${details}`]],
+  REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志或历史文件。', `请等它完成。${details}`]],
   REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
-  TOPIC_AT_RISK: ['Unread messages of {t} are near or over their limit', '{t} 的未读消息接近或超过上限', t => [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}占用日志最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.largestTopic === t.topic && !t.protected ? '或调大 raft.maxBytes。' : `调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`]],
+  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它永久保留消息，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 raft.maxBytes 或其命名空间的 --storage，${truncate(t)}`]
+    : [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}${largest(t)}`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.largestTopic === t.topic && !t.protected ? '或调大 raft.maxBytes。' : `调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`])],
+  RETENTION_AT_RISK: ['The storage limit can shorten the retention of {t}', '存储上限可能缩短 {t} 的保留时间', t => [`它保留着 ${size(t.retainedBytes)} 消息。超过份额 ${size(t.shareBytes)} 后，已读消息会在保留时间结束前被删除。${largest(t)}`, '请调大 raft.maxBytes 或其命名空间的 --storage，或缩短最大主题的保留时间。']],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],
   LEADER_CHANGES: ['The leader of {t} changes often', '{t} 的主节点频繁切换', () => ['10 分钟内主节点切换了多次。', '请检查副本之间的网络是否丢包，或磁盘是否太慢。']],
   NAME_SERVER_MISSING: ['A name server is unreachable', '有 NameServer 连不上', t => ['有副本无法向它注册。', '请检查它是否在运行，以及它的证书。', t.what]],
@@ -85,21 +91,24 @@ const words = {
   PAUSED: ['{t} is paused', '{t} 已暂停', t => [`已暂停到 ${clock(Date.parse(t.until), true)}${t.reason ? '：' + t.reason : ''}。`, `提前恢复：${argosy('group', 'resume', ...positional(t.thing))}`]],
   LOST_UNREAD: ['Messages were deleted before {t} read them', '{t} 有消息未读就被删除', t => [`${t.topic} 有 ${n(t.messages)} 条消息在它读取之前就被删除了。`, `${argosy('group', 'describe', ...positional(t.thing))} 会显示它读到了哪里。`]],
   DEAD_LETTERS_DELETED: ['Dead letters of {t} were deleted', '{t} 有死信被删除', t => [`有 ${n(t.messages)} 条死信未经重新投递就被删除了。`, `请尽早重新投递死信，或调大主题 ${t.topic} 的保留时间或预留空间。`]],
-  DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, '请启动它的消费者。如果当时日志已满，请调大 raft.maxBytes 或它的预留空间；否则请调大它的保留时间。']],
+  DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, '请启动它的消费者。如果当时存储已满，请调大 raft.maxBytes 或它的预留空间；否则请调大它的保留时间。']],
   UNPROTECTED: ['Security or redundancy can be improved', '集群的防护还可以加强', t => ['权限、加密、集群密钥或副本数量的设置还可以更稳妥。', '', t.what]],
   KEEPS: ['{t} is keeping up', '{t} 正常', t => [t.queues ? `${t.queues} 个队列有消息但没有已提交位点，其堆积未知。其他队列没有落后。` : '一切正常，跟得上。', '']],
 };
 
-export const issueTitle = t => say(words[t.code][0], words[t.code][1], { t: t.thing, topic: t.topic, of: t.thing && L(` of ${t.thing}`, `${t.thing} `) });
+export const issueTitle = t => (t.code === 'KEEPS' && t.queues ? say('The lag of {t} is unknown', '{t} 的堆积未知', { t: t.thing })
+  : say(words[t.code][0], words[t.code][1], { t: t.thing, topic: t.topic, of: t.thing && L(` of ${t.thing}`, `${t.thing} `) }));
 
 /** Returns the description, the remedy and an optional quotation. Capitalizes the server's texts about replicas, which begin in lower case. */
 export function issueTexts(t) {
   return lang === 'zh' ? words[t.code][2](t) : [localizeTimes(t.what, t.at, t.until).replace(/^[a-z]/, first => first.toUpperCase()), t.next];
 }
 
+export const unknownLagHeadline = () => L('The lag is unknown in partitions that have messages but no committed offset.', '有的分区有消息但没有已提交位点，其堆积未知。');
+
 /** Returns the headline of a consumer group that has no known lag, given its issues and its queues. */
 export function noLagHeadline(issues, queues) {
-  if (queues.some(q => q.noCommittedOffset && q.maxOffset > q.minOffset)) return L('The lag is unknown in partitions that have messages but no committed offset.', '有的分区有消息但没有已提交位点，其堆积未知。');
+  if (queues.some(q => q.noCommittedOffset && q.maxOffset > q.minOffset)) return unknownLagHeadline();
   return issues.some(r => r.code !== 'KEEPS') ? L('The consumer group is keeping up, but has the issues below.', '没有落后，但请看下面的问题。') : L('The consumer group is keeping up.', '消费正常。');
 }
 

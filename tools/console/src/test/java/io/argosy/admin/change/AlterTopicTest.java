@@ -39,6 +39,7 @@ class AlterTopicTest {
                                 .setQueueCount(4)
                                 .setChangedMillis(51)
                                 .setRetentionMillis(1)
+                                .setRetentionBytes(0)
                                 .build());
     }
 }

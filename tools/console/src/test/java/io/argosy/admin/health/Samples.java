@@ -65,6 +65,7 @@ public final class Samples {
                 .setLag(part.path("lag").asLong())
                 .setOldestUnreadMillis(oldestUnreadMillis(part))
                 .setInFlight(part.path("inFlight").asLong())
+                .setHasUnknownLag(part.path("hasUnknownLag").asBoolean())
                 .setSubscribed(part.path("subscribed").asBoolean())
                 .setFailing(part.path("failing").asLong())
                 .setAbsentFilters(part.path("absentFilters").asInt())

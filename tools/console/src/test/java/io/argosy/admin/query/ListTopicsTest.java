@@ -10,6 +10,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicSpace;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ListTopicsTest {
@@ -58,6 +59,26 @@ class ListTopicsTest {
                 .isEqualTo("no");
         assertThat(renderTable(rows)).containsPattern("1.0KiB +100B +yes .* 3.0KiB +300B");
         assertThat(renderTable(List.of(row("g1", 1024, 100, true)))).doesNotContain("TOTAL");
+    }
+
+    @Test
+    void oldestMessageOfATopicIsTheOldestOfItsBrokerGroupsThatHaveOne() {
+        List<Row> rows = Stream.of(0L, 9000L, 5000L)
+                .map(millis -> row(
+                        "g" + millis,
+                        TopicFigures.newBuilder()
+                                .setSpace(TopicSpace.newBuilder()
+                                        .setRetainedBytes(millis)
+                                        .setOldestMessageMillis(millis))
+                                .build()))
+                .toList();
+
+        JsonNode total = TopicUsage.JSON_FIELDS.json(
+                ListTopics.withTotalUsage(rows).get(0).usageAcrossBrokerGroups());
+
+        assertThat(total.get("retainedBytes").asLong()).isEqualTo(14_000);
+        assertThat(total.get("oldestMessageAt").asText()).isEqualTo("1970-01-01T00:00:05Z");
+        assertThat(ListTopics.FIELDS.json(rows.get(0)).has("oldestMessageAt")).isFalse();
     }
 
     @Test
