@@ -34,7 +34,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * The chaos test for the reserve pool (scenario S17). The seed determines the quiet messages, the moments of the leader
+ * The chaos test for retention (scenario S17). The seed determines the quiet messages, the moments of the leader
  * kills, and the replica that is replaced.
  *
  * <p>Saved messages are released when all consumer groups have read them. The run therefore has two sets of consumer

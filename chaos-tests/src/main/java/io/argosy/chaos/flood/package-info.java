@@ -1,5 +1,5 @@
 /**
- * The chaos test for the reserve pool (scenario S17). One topic fills the log five times over while leaders are killed
+ * The chaos test for retention (scenario S17). One topic fills the log five times over while leaders are killed
  * and a new replica joins from a snapshot. Two quiet topics have stopped consumer groups, which must afterwards read
  * every message.
  */
