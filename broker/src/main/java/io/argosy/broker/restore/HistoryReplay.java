@@ -14,7 +14,6 @@ import io.argosy.raft.EntryType;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,20 +48,9 @@ final class HistoryReplay {
         }
         CommitHistoryFiles commit = CommitHistoryFiles.decode(next.payload());
         HistoryManifest manifest = state.history().manifest();
-        List<HistoryFile> staged = find(manifest, commit.stagedIds(), HistoryFile.State.STAGED);
-        boolean takesEffect = commit.expectedTrimIndex() == state.queues().trimIndex()
-                && commit.expectedMovedIndex() == manifest.movedIndex()
-                && staged.size() == commit.stagedIds().size()
-                && find(manifest, commit.retiredIds(), HistoryFile.State.LIVE).size()
-                        == commit.retiredIds().size();
-        return takesEffect ? pendingAmong(staged, state) : List.of();
-    }
-
-    private static List<HistoryFile> find(HistoryManifest manifest, List<Long> ids, HistoryFile.State state) {
-        return ids.stream()
-                .flatMap(id -> Stream.ofNullable(manifest.files().get(id)))
-                .filter(file -> file.state() == state)
-                .toList();
+        return manifest.accepts(commit, state.queues().trimIndex())
+                ? pendingAmong(manifest.filesIn(HistoryFile.State.STAGED, commit.stagedIds()), state)
+                : List.of();
     }
 
     /** Returns the live files that are neither downloaded nor lost, as after a checkpoint was installed. */

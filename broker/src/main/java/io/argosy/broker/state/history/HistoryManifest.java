@@ -3,6 +3,7 @@ package io.argosy.broker.state.history;
 import io.argosy.broker.log.HistoryFileName;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.stream.Stream;
 
 /**
  * The history files at one log index. Immutable.
@@ -16,6 +17,24 @@ public record HistoryManifest(long movedIndex, long lastCommandIndex, NavigableM
     /** Returns the files in a state, by ascending ID. */
     public List<HistoryFile> filesIn(HistoryFile.State state) {
         return files.values().stream().filter(file -> file.state() == state).toList();
+    }
+
+    /** Returns those of the files that are in a state. */
+    public List<HistoryFile> filesIn(HistoryFile.State state, List<Long> ids) {
+        return ids.stream()
+                .flatMap(id -> Stream.ofNullable(files.get(id)))
+                .filter(file -> file.state() == state)
+                .toList();
+    }
+
+    /** Returns whether the command takes effect if it is applied next. */
+    public boolean accepts(CommitHistoryFiles command, long trimIndex) {
+        return command.expectedTrimIndex() == trimIndex
+                && command.expectedMovedIndex() == movedIndex
+                && filesIn(HistoryFile.State.STAGED, command.stagedIds()).size()
+                        == command.stagedIds().size()
+                && filesIn(HistoryFile.State.LIVE, command.retiredIds()).size()
+                        == command.retiredIds().size();
     }
 
     /** Returns whether the file will never be needed again. That is not known of a file that a later command adds. */

@@ -23,7 +23,6 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Applies the commands for history files, and finds their extents. The applier thread writes; any thread may read. */
 public final class HistoryTable implements CommandApplier {
@@ -162,12 +161,9 @@ public final class HistoryTable implements CommandApplier {
     }
 
     private boolean commit(long index, CommitHistoryFiles command) {
-        List<HistoryFile> staged = find(command.stagedIds(), State.STAGED);
-        List<HistoryFile> retired = find(command.retiredIds(), State.LIVE);
-        boolean isCurrent = command.expectedTrimIndex() == trimIndex.getAsLong()
-                && command.expectedMovedIndex() == applied.movedIndex()
-                && staged.size() == command.stagedIds().size()
-                && retired.size() == command.retiredIds().size();
+        List<HistoryFile> staged = applied.filesIn(State.STAGED, command.stagedIds());
+        List<HistoryFile> retired = applied.filesIn(State.LIVE, command.retiredIds());
+        boolean isCurrent = applied.accepts(command, trimIndex.getAsLong());
         if (isCurrent) {
             update(index, command.movedIndex(), files -> {
                 staged.forEach(file -> put(files, file.with(State.LIVE, index)));
@@ -175,13 +171,6 @@ public final class HistoryTable implements CommandApplier {
             });
         }
         return isCurrent;
-    }
-
-    private List<HistoryFile> find(List<Long> ids, State state) {
-        return ids.stream()
-                .flatMap(id -> Stream.ofNullable(applied.files().get(id)))
-                .filter(file -> file.state() == state)
-                .toList();
     }
 
     private boolean drop(long index, DropHistoryFile command) {
