@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.retention.TrimFixture;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
@@ -30,6 +31,7 @@ import io.argosy.proto.v1.RaiseFeaturesRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftConfig.FlushMode;
+import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.net.URL;
@@ -599,11 +601,22 @@ final class GoldenDataDirectoriesTest {
         List<String> old = new ArrayList<>(readExpectedLines("view-2"));
         old.removeIf(line -> !line.startsWith("topic") && !line.startsWith("message"));
         for (int id = 1; id <= 3; id++) {
+            copyHistoryFiles(id % 3 + 1, id);
             try (StoppedReplica replica = open(id, written.flush)) {
                 assertThat(replica.dumpState())
                         .containsAll(old)
                         .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.orderBody(1009)));
             }
+        }
+    }
+
+    /** A job can commit its file just before the cluster stops. Only a majority has the file then, which any two replicas overlap. */
+    private void copyHistoryFiles(int fromId, int toId) throws IOException {
+        var disk = new FileSystemDisk();
+        Path from = LocalCluster.dataDir(directory, fromId).resolve(HistoryDirectory.NAME);
+        Path to = Files.createDirectories(LocalCluster.dataDir(directory, toId).resolve(HistoryDirectory.NAME));
+        for (String name : disk.list(from)) {
+            Files.copy(from.resolve(name), to.resolve(name), StandardCopyOption.REPLACE_EXISTING);
         }
     }
 
