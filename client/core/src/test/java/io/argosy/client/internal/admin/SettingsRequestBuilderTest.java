@@ -33,6 +33,7 @@ final class SettingsRequestBuilderTest {
                         .build())
                 .isEqualTo(change.toBuilder()
                         .setRetentionMillis(2)
+                        .setRetentionBytes(0)
                         .setChangedMillis(201)
                         .build());
         assertThat(SettingsRequestBuilder.alterTopicRequest(change, newest, List.of(old, newest), LAGGING_CLOCK_MILLIS)
