@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.function.Predicate;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,8 +36,8 @@ import picocli.CommandLine.Mixin;
  * The chaos test for retention (scenario S17). The seed determines the quiet messages, the moments of the leader
  * kills, and the replica that is replaced.
  *
- * <p>Saved messages are released when all consumer groups have read them. The run therefore has two sets of consumer
- * groups: the first reads from an original replica, and the second from the replica that joined from a snapshot.
+ * <p>The run has two sets of consumer groups:
+ * the first reads from an original replica, and the second from the replica that joined from a snapshot.
  */
 @Command(name = "flood", description = "Floods the log with messages of 32 KiB.", mixinStandardHelpOptions = true)
 public final class FloodRun implements Callable<Integer> {
@@ -146,7 +145,7 @@ public final class FloodRun implements Callable<Integer> {
             load.finish();
             floodMessageCount = load.floodMessageCount();
             report.print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.logFillRatio()));
-            checkMessagesSavedFromRetention(cluster);
+            checkThatMessagesWereMoved(cluster);
 
             readFromReplica(cluster, readers, members.get(0), "first");
             readFromReplica(cluster, readers, NEW_REPLICA, "second");
@@ -156,7 +155,7 @@ public final class FloodRun implements Callable<Integer> {
         }
     }
 
-    /** The first trim happens at 0.75 fills, so every kill can interrupt the saving of messages. */
+    /** The first trim happens at 0.75 fills, so every kill can interrupt a history job. */
     private void injectFaults(ProcessCluster cluster, FloodWorkload load, SplittableRandom random) {
         long endMillis = System.currentTimeMillis() + 1_000L * options.seconds();
         load.awaitLogFilledTimes(0.7 + random.nextDouble(0.5));
@@ -192,15 +191,15 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     /** Ensures that the run has tested what it is meant to test. */
-    private void checkMessagesSavedFromRetention(ProcessCluster cluster) {
+    private void checkThatMessagesWereMoved(ProcessCluster cluster) {
         report.require(
                 checker.hasFilledReservedSpace(RESERVED_SPACE_TOPIC),
                 "no send to " + RESERVED_SPACE_TOPIC + " was rejected");
         int leader = cluster.awaitReadyLeader(members);
         for (String topic : List.of(QUIET_TOPIC, RESERVED_SPACE_TOPIC)) {
-            long bytes = bytesSavedFromRetention(cluster, leader, topic);
-            report.print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
-            report.require(bytes > 0, "no message of " + topic + " was saved");
+            long bytes = movedBytes(cluster, leader, topic);
+            report.print(String.format(Locale.ROOT, "%s has %,d bytes in history files", topic, bytes));
+            report.require(bytes > 0, "no message of " + topic + " was moved");
         }
     }
 
@@ -220,19 +219,21 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private void checkThatSpaceIsReleased(ProcessCluster cluster, FloodWorkload load) {
-        Predicate<Integer> hasReleased = id -> bytesSavedFromRetention(cluster, id, QUIET_TOPIC)
-                        + bytesSavedFromRetention(cluster, id, RESERVED_SPACE_TOPIC)
-                == 0;
-        report.require(
-                PollingWaiter.waitUntil(
-                        SPACE_RELEASE_TIMEOUT, () -> members.stream().allMatch(hasReleased)),
-                "saved messages were not released after all consumer groups had read them");
         report.require(
                 PollingWaiter.waitUntil(SPACE_RELEASE_TIMEOUT, load::isReservedTopicWritable),
                 RESERVED_SPACE_TOPIC + " rejects sends after all consumer groups have read it");
+        for (String topic : List.of(QUIET_TOPIC, RESERVED_SPACE_TOPIC)) {
+            report.require(movedBytes(cluster, NEW_REPLICA, topic) > 0, "reading has deleted the messages of " + topic);
+            report.require(cluster.cliSucceeds("topic", "truncate", topic, "--yes"), "the truncation has failed");
+            report.require(
+                    PollingWaiter.waitUntil(
+                            SPACE_RELEASE_TIMEOUT,
+                            () -> members.stream().allMatch(id -> movedBytes(cluster, id, topic) == 0)),
+                    topic + " has messages in history files after it was truncated");
+        }
     }
 
-    private static long bytesSavedFromRetention(ProcessCluster cluster, int replica, String topic) {
+    private static long movedBytes(ProcessCluster cluster, int replica, String topic) {
         String metrics = cluster.metrics(replica);
         if (metrics.isEmpty()) {
             throw new IllegalStateException("replica " + replica + " does not respond");

@@ -60,7 +60,7 @@ public enum Rule {
             "A message is kept for the retention period unless the log is nearly full."),
     PROTECTED(
             "concepts/retention.md#when-messages-are-deleted",
-            "A topic whose unread messages fit its share of the reserve pool loses none of them for lack of space."),
+            "A reserve or a small backlog loses no unread message for lack of space."),
     RETAINED(
             "concepts/guarantees.md#retention",
             "A lack of space deletes only from the largest topics, only beyond 70% of the limit, and never from a forever topic."),
