@@ -664,7 +664,7 @@ class PlantedBugDetectionTest {
                         "leader/retention/SpacePolicy.java",
                         "new Claim(Math.min(floor, backlog.retainedBytes()), backlog.retainedBytes())",
                         "new Claim(0, backlog.retainedBytes())",
-                        5),
+                        581),
                 new Fault(
                         Rule.RETAINED,
                         "messages are deleted although they fit",

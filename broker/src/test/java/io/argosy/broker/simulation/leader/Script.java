@@ -561,7 +561,7 @@ record Script(
                         new RetentionPlan(
                                 Duration.ofDays(random.nextBoolean() ? 3 : 30), limitBytes / (4 + random.nextInt(12))));
             }
-            double limitFraction = 0.05 + random.nextDouble(0.25);
+            double limitFraction = 0.05 + random.nextDouble(0.37);
             addStep(
                     0,
                     "a producer fills the archive",
