@@ -70,10 +70,10 @@ public enum Rule {
             "concepts/guarantees.md#retention",
             "A retained message keeps its offset and ID on every replica, and no reader skips it."),
     FILE_MAJORITY(
-            "concepts/guarantees.md#durability",
+            "concepts/guarantees.md#retention",
             "A history file replaces log entries only once a majority of replicas has it on disk."),
     FILES_CONVERGE(
-            "concepts/guarantees.md#durability",
+            "concepts/guarantees.md#retention",
             "After faults, every replica again has an intact copy of each live history file, and no other file."),
     COUNTED(
             "concepts/retention.md#messages-deleted-unread",
