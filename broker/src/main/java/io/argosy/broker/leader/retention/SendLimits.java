@@ -20,6 +20,7 @@ public final class SendLimits {
     private final StorageLimits limits;
     private final Map<Integer, Long> reserves;
     private final SharedBudget budget;
+    private final long totalBytes;
     private final Map<Integer, Long> bytesByTopic = new HashMap<>();
     private final Map<String, Long> bytesByNamespace = new HashMap<>();
 
@@ -39,6 +40,8 @@ public final class SendLimits {
             bytesByTopic.put(topicId, bytes);
             bytesByNamespace.merge(namespace, bytes, Long::sum);
         }
+        this.totalBytes =
+                backlogs.stream().mapToLong(TopicBacklog::undeletableBytes).sum();
         long reservedBytes =
                 reserves.values().stream().mapToLong(Long::longValue).sum();
         this.budget = limits.divideBudgetAmongTopics(
@@ -55,8 +58,13 @@ public final class SendLimits {
     /** Returns the undeletable bytes that the topic may have, including its reserve, if no other topic changes. */
     public long shareBytes(TopicView topic) {
         int topicId = topic.topicId();
-        return Math.min(
-                reserveOf(topicId) + budget.shareOf(topicId, limits.namespaceOf(topic)), namespaceShareBytes(topic));
+        // The budget counts a topic above its share only in part, but all its bytes take space.
+        long freeBytes = limits.hasHistoryFiles()
+                ? (long) (UNDELETABLE_RATIO * limits.limitBytes()) - totalBytes + bytesByTopic.getOrDefault(topicId, 0L)
+                : Long.MAX_VALUE;
+        long share = Math.min(
+                budget.shareOf(topicId, limits.namespaceOf(topic)), Math.max(0, freeBytes - reserveOf(topicId)));
+        return Math.min(reserveOf(topicId) + share, namespaceShareBytes(topic));
     }
 
     private long namespaceShareBytes(TopicView topic) {

@@ -91,6 +91,15 @@ class SpacePolicyTest extends SpaceFixture {
     }
 
     @Test
+    void topicAboveItsShareLeavesOthersOnlyTheSpaceThatExists() {
+        new Topic("ledger", 7000, 0).forever = true;
+        Topic audit = new Topic("audit", 0, 0);
+        audit.forever = true;
+
+        assertThat(policy().shareBytes(audit.backlog())).isEqualTo(1000);
+    }
+
+    @Test
     void deletableTopicsKeepATwentiethBesideUndeletableOnes() {
         new Topic("ledger", 7500, 0).forever = true;
         var unused = new Topic("clicks", 900, 0);
