@@ -329,7 +329,7 @@ public final class LeaderWiring {
                 pendingMessages,
                 clock,
                 dependencies.executors.workers());
-        service.setExpiryWriteGate(gate);
+        service.setDeadLetterWriteGate(gate);
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastLimits, clock);
         orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);

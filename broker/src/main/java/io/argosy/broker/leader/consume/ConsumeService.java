@@ -263,9 +263,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 loop::execute);
     }
 
-    /** Keeps expired messages until the log has space for their copies. */
-    public void setExpiryWriteGate(WriteGate gate) {
-        expiredMessages.setGate(gate);
+    /** Keeps expired and failed messages until their dead-letter queue has space for the copies. */
+    public void setDeadLetterWriteGate(WriteGate gate) {
+        deadLetters.setGate(gate);
     }
 
     /** Sets the function that returns a topic's queues in the other broker groups. */

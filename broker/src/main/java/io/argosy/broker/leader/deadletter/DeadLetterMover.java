@@ -17,6 +17,7 @@ import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.leader.leases.LeaseTable;
+import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
@@ -137,6 +138,7 @@ public final class DeadLetterMover {
     final LeaderSubscriptions term;
     private final Duration retention;
     private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
+    private volatile WriteGate gate = Optional::empty;
     private int inFlight;
     private long lastLogNanos;
 
@@ -145,6 +147,15 @@ public final class DeadLetterMover {
         this.term = term;
         this.retention = retention;
         this.lastLogNanos = leases.loop().nanoTime() - LOG_INTERVAL_NANOS;
+    }
+
+    /** Keeps messages from being moved to a dead-letter queue that rejects sends. Thread-safe. */
+    public void setGate(WriteGate sendGate) {
+        gate = sendGate;
+    }
+
+    WriteGate gate() {
+        return gate;
     }
 
     public void add(MoveRequest move) {
@@ -279,7 +290,7 @@ public final class DeadLetterMover {
                 return;
             }
             Optional<String> rejection =
-                    move.mode.isRedrive() ? move.guard.problem(topic.get().name()) : Optional.empty();
+                    move.mode.isRedrive() ? move.guard.problem(topic.get().name()) : gate.rejectionReason(topic.get());
             if (rejection.isPresent()) {
                 finishOnLoop(move, rejection.get());
                 return;

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +55,6 @@ public final class ExpiredMessageMover {
     private final Set<Source> sources = new HashSet<>();
 
     private final Deque<Source> waiting = new ArrayDeque<>();
-    private volatile WriteGate gate = Optional::empty;
     private int batchesInFlight;
     private long lastLogNanos;
 
@@ -64,11 +62,6 @@ public final class ExpiredMessageMover {
         this.deadLetters = deadLetters;
         this.context = deadLetters.leases;
         this.lastLogNanos = context.loop().nanoTime() - LOG_INTERVAL_NANOS;
-    }
-
-    /** Makes the copies pass the same gate as sends, because they fill the log as quickly. Thread-safe. */
-    public void setGate(WriteGate sendGate) {
-        gate = sendGate;
     }
 
     /** Moves the queue's {@linkplain LeaseTable#reservedExpired reserved messages} until none is left. */
@@ -150,6 +143,8 @@ public final class ExpiredMessageMover {
                     .topic(dlqName)
                     .orElseThrow(() -> new IllegalStateException("topic " + dlqName
                             + " cannot be created: the broker group has reached its maximum number of queues"));
+            // The copies pass the same gate as sends, because they fill the log as quickly.
+            WriteGate gate = deadLetters.gate();
             gate.rejectionReason().or(() -> gate.rejectionReason(dlq)).ifPresent(reason -> {
                 throw new IllegalStateException(reason);
             });
@@ -193,7 +188,9 @@ public final class ExpiredMessageMover {
             return propose(new ConditionalEnqueue(nowMillis, cause, batch.build()))
                     .thenCompose(done -> {
                         CompletableFuture<Void> throttled = new CompletableFuture<>();
-                        gate.respondWithThrottling(dlq.topicId(), writtenBytes, () -> throttled.complete(null));
+                        deadLetters
+                                .gate()
+                                .respondWithThrottling(dlq.topicId(), writtenBytes, () -> throttled.complete(null));
                         return throttled;
                     });
         }

@@ -13,6 +13,7 @@ import io.argosy.broker.leader.deadletter.DeadLetterOperations;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
+import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
@@ -20,6 +21,7 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
@@ -73,6 +75,28 @@ class DeadLettersTest extends ConsumerGroupFixture {
         });
         assertThat(lag()).isEqualTo(2);
         assertThat(receive(true).hasResponse()).isFalse();
+    }
+
+    @Test
+    void messageWaitsWhileItsDeadLetterQueueRejectsSends() {
+        consumeService.setDeadLetterWriteGate(new WriteGate() {
+            @Override
+            public Optional<String> rejectionReason() {
+                return Optional.empty();
+            }
+
+            @Override
+            public Optional<String> rejectionReason(TopicView topic) {
+                return Optional.of("the topic is at its share");
+            }
+        });
+        createDeadLetters(1);
+        assertThat(deadLetters()).isEmpty();
+
+        consumeService.setDeadLetterWriteGate(Optional::empty);
+        advanceTime(6);
+
+        assertThat(deadLetters()).hasSize(1);
     }
 
     private void receiveAndNack(String failure) {

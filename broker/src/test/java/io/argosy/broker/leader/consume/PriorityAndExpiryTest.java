@@ -264,7 +264,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {false, true})
     void expiredMessageBlocksItsMessageGroupOnlyWhileItIsInFlight(boolean nackedBeforeExpiry) {
         createTopic(TopicType.FIFO);
-        consumeService.setExpiryWriteGate(() -> Optional.of("the log is full"));
+        consumeService.setDeadLetterWriteGate(() -> Optional.of("the log is full"));
         store(0, "x", 1, 2);
         store(0, "a", 1, NO_TTL);
         Message held = receive(true).messages().get(0);
@@ -282,7 +282,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {false, true})
     void movesWaitInBoundedMemoryWhileTheLogIsFull(boolean thenDiscard) {
         createTopic(TopicType.NORMAL);
-        consumeService.setExpiryWriteGate(() -> Optional.of("the log is full"));
+        consumeService.setDeadLetterWriteGate(() -> Optional.of("the log is full"));
         store(0, "x", 2500, 1);
         store(1, "a", 1, NO_TTL);
         advanceTime(1);
