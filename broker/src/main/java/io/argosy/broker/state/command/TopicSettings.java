@@ -173,6 +173,23 @@ public record TopicSettings(
         return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, pinned, other);
     }
 
+    public TopicSettings withRetention(Duration period) {
+        return new TopicSettings(
+                whenFull,
+                Optional.of(period),
+                type,
+                permission,
+                queueCount,
+                fifoQueueCount,
+                changedMillis,
+                restorableUntilMillis,
+                retentionGracePeriod,
+                reserve,
+                messagePolicy,
+                pinned,
+                sizeLimit);
+    }
+
     private TopicSettings copyWith(
             long newChangedMillis,
             RetentionGracePeriod newGrace,

@@ -72,6 +72,15 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 page.size() < PAGE_SIZE ? "" : page.get(PAGE_SIZE - 1).getKey());
     }
 
+    /** A broker group that does not support forever returns the retention that stands in for it. */
+    private static TopicSettings withUnshared(TopicSettings settings, TopicView own, int sharedLevel) {
+        return sharedLevel < Feature.HISTORY_FILES.level()
+                        && own.retainsForever()
+                        && settings.retention().equals(Optional.of(TopicLimits.RETENTION_MAX))
+                ? settings.withRetention(own.retention())
+                : settings;
+    }
+
     private static TopicSettings sharedSettings(TopicView topic, int sharedLevel) {
         TopicSettings settings = topic.clusterWideSettings();
         if (sharedLevel < Feature.HISTORY_FILES.level()) {
@@ -110,7 +119,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                     theirs.settings().withRetentionGracePeriod(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.clusterWideSettings()))
-                    .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));
+                    .map(own -> new ConfigureTopic(
+                            nowMillis, theirs.name(), withUnshared(settings, own, sharedLevel), true));
         }
         ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);
         ConsumerGroupSettings settings = withUnshared(theirs.settings(), groups.settings(theirs.name()), sharedLevel);

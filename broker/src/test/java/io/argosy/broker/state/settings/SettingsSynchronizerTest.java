@@ -149,6 +149,11 @@ class SettingsSynchronizerTest {
         assertThat(otherGroup.topic().retention()).isEqualTo(TopicLimits.RETENTION_MAX);
         assertThat(otherGroup.topic().sizeLimit()).isEqualTo(RetentionSizeLimit.NONE);
 
+        otherGroup.setReservedBytes(500, NOW + 1);
+        syncBothWays();
+        assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
+        assertThat(firstGroup.topic().retainsForever()).isTrue();
+
         otherGroup.level++;
         syncBothWays();
         assertThat(otherGroup.topic().clusterWideSettings())
