@@ -8,7 +8,7 @@ import io.argosy.broker.state.queue.TopicIndexScanner;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -106,17 +106,11 @@ record StartOffsetPlanner(QueueIndex queues) {
         if (excessBytes <= 0) {
             return Cut.NONE;
         }
-        try {
-            if (excessBytes < readBytes) {
-                return new Cut(
-                        Math.min(measuredIndex, logIndexAt(backlog, false, (double) excessBytes / readBytes)), 0);
-            }
-            double unreadFraction = (double) (excessBytes - readBytes) / backlog.unreadBytes();
-            return new Cut(measuredIndex, excessBytes == readBytes ? 0 : logIndexAt(backlog, true, unreadFraction));
-        } catch (CorruptEntryException e) {
-            log.warn("space is freed later topic={} cause={}", backlog.topic().name(), e.getMessage());
-            return Cut.NONE;
+        if (excessBytes < readBytes) {
+            return new Cut(Math.min(measuredIndex, logIndexAt(backlog, false, (double) excessBytes / readBytes)), 0);
         }
+        double unreadFraction = (double) (excessBytes - readBytes) / backlog.unreadBytes();
+        return new Cut(measuredIndex, excessBytes == readBytes ? 0 : logIndexAt(backlog, true, unreadFraction));
     }
 
     /**
@@ -139,22 +133,28 @@ record StartOffsetPlanner(QueueIndex queues) {
                 total += to - from;
             }
         }
-        long[] samples = new long[spans.isEmpty() ? 0 : Math.min(SAMPLES_MAX, 64 + 8 * spans.size())];
-        for (int i = 0; i < samples.length; i++) {
+        int sampleCount = spans.isEmpty() ? 0 : Math.min(SAMPLES_MAX, 64 + 8 * spans.size());
+        List<Long> samples = new ArrayList<>();
+        for (int i = 0; i < sampleCount; i++) {
             long position = (long) (i * GOLDEN_RATIO % 1 * total);
             Map.Entry<Long, Span> span = Objects.requireNonNull(spans.floorEntry(position));
             int queueId = span.getValue().queueId;
             long at = span.getValue().from + position - span.getKey();
-            samples[i] = queues.firstMessageAtOrAfter(
-                            topicId, queueId, byOffset ? at : queues.offsetAtBytes(topicId, queueId, at))
-                    .map(MessagePosition::logIndex)
-                    .orElse(0L);
+            try {
+                samples.add(queues.firstMessageAtOrAfter(
+                                topicId, queueId, byOffset ? at : queues.offsetAtBytes(topicId, queueId, at))
+                        .map(MessagePosition::logIndex)
+                        .orElse(0L));
+            } catch (CorruptEntryException e) {
+                // Without samples in it, an unreadable file is deleted or kept as a whole, which needs no read.
+                log.debug("skipped a sample topic={} cause={}", backlog.topic().name(), e.getMessage());
+            }
         }
-        Arrays.sort(samples);
-        if (samples.length == 0 || fraction >= 1) {
-            return samples.length == 0 ? 0 : Long.MAX_VALUE;
+        Collections.sort(samples);
+        if (samples.isEmpty() || fraction >= 1) {
+            return samples.isEmpty() ? 0 : Long.MAX_VALUE;
         }
-        return samples[(int) (fraction * samples.length)];
+        return samples.get((int) (fraction * samples.size()));
     }
 
     /** Returns the position in its queue of the first retained message at or after the offset, as an offset or in bytes. */

@@ -9,6 +9,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +23,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Measures the {@link TopicBacklog} of topics, as applied on this replica. Any thread may call it, and every method may
@@ -109,7 +109,8 @@ public final class TopicBacklogs {
     public List<TopicBacklog> measureAll() {
         long startNanos = nanoClock.getAsLong();
         Map<Integer, TopicView> byId = new LinkedHashMap<>();
-        Stream.concat(topics.all().stream(), topics.softDeletedTopics())
+        topics.allIncludingDeleted().stream()
+                .sorted(Comparator.comparing(TopicView::isDeleted).thenComparing(TopicView::name))
                 .forEach(topic -> byId.put(topic.topicId(), topic));
         meters.keySet().retainAll(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();

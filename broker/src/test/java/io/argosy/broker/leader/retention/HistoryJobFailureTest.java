@@ -175,6 +175,19 @@ class HistoryJobFailureTest extends HistoryFixture {
     }
 
     @Test
+    void unreadableFileDoesNotKeepItsTopicFromBeingCut() {
+        int orders = createTopic("orders", 1, Duration.ofDays(3));
+        store(orders, 20);
+        moveAndTrimWholeLog(leader);
+        TrimFixture.corrupt(leader, files().get(0), 0);
+        restart();
+
+        send(orders, 120);
+
+        assertThat(startOffset(orders)).isGreaterThan(20);
+    }
+
+    @Test
     void corruptFileIsNeverRewrittenAndCanBeTruncated() {
         store(LEDGER, 20);
         moveAndTrimWholeLog(leader);
