@@ -171,7 +171,7 @@ final class HistoryFilesClusterTest {
         Deque<CompletableFuture<?>> inFlight = new ArrayDeque<>();
         for (long sent = 0; sent < bytes; sent += body.length) {
             inFlight.add(producer.sendAsync(Message.of("flood", body)));
-            if (inFlight.size() * body.length > LIMIT_BYTES / 64) {
+            if ((long) inFlight.size() * body.length > LIMIT_BYTES / 64) {
                 inFlight.remove().join();
                 assertThat(gate.rejectionReason()).isEmpty();
             }

@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -271,8 +272,8 @@ final class HistoryReplayTest {
         long unmovedIndex = lastIndex();
         commit(new CreateTopic(START_MILLIS, "later", 1, Duration.ofDays(1)));
         checkpoint();
-        deleteObjects("/log/%019d".formatted(4));
-        deleteObjects("/log/%019d".formatted(unmovedIndex));
+        deleteObjects(String.format(Locale.ROOT, "/log/%019d", 4));
+        deleteObjects(String.format(Locale.ROOT, "/log/%019d", unmovedIndex));
 
         SalvageLoss loss = replay(true, Optional.empty()).salvageLoss();
 

@@ -58,8 +58,4 @@ public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits,
     public long storageLimitBytes(String namespace) {
         return storageLimits.getOrDefault(namespace, Long.MAX_VALUE);
     }
-
-    public boolean hasStorageLimits() {
-        return !storageLimits.isEmpty();
-    }
 }

@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
 final class HistoryPlanner {
 
     /** Entries leave the log at this age, unless they hold messages with a short retention. */
-    static final Duration LOG_AGE_MAX = Duration.ofHours(72);
+    static final Duration LOG_AGE_MAX = Duration.ofDays(3);
 
     private static final Duration SHORT_RETENTION_MAX = LOG_AGE_MAX.plusDays(7);
 

@@ -3,7 +3,6 @@ package io.argosy.broker.state.history;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 
 /** The index of one extent, in the layout that the package documentation gives. */
 final class HistoryPage {
@@ -60,6 +59,9 @@ final class HistoryPage {
     }
 
     byte[] indexRanges() {
-        return Arrays.copyOfRange(bytes.array(), HEADER_BYTES + rowCount() * ROW_BYTES, sizeBytes());
+        int start = HEADER_BYTES + rowCount() * ROW_BYTES;
+        byte[] ranges = new byte[sizeBytes() - start];
+        bytes.get(start, ranges);
+        return ranges;
     }
 }

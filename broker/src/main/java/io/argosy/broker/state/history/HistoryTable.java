@@ -97,6 +97,7 @@ public final class HistoryTable implements CommandApplier {
         void run(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Every change creates a new manifest.
     private Optional<Located> findFirst(int topicId, int queueId, long offset, Scan scan) {
         // A commit and a drop between the two reads could hide both the old and the new extent.
         for (HistoryManifest manifest = visible; !manifest.files().isEmpty(); manifest = visible) {
