@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongUnaryOperator;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.LongStream;
 
 /**
  * Decides how far the log is moved to history files and trimmed, and which files are rewritten. Moving costs a second write, so the
@@ -51,13 +50,23 @@ final class HistoryPlanner {
      */
     record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree) {
 
+        /** Estimates the size of the existing entries up to the index. */
+        long positionOf(long index) {
+            long low = 0;
+            for (long high = bytes; low < high; ) {
+                long middle = (low + high) / 2;
+                if (indexToFree.applyAsLong(middle) >= index) {
+                    high = middle;
+                } else {
+                    low = middle + 1;
+                }
+            }
+            return low;
+        }
+
         /** Returns the size of the entries up to the index, rounded up to a segment. */
         long bytesUpTo(long index) {
-            long step = Math.max(segmentBytes, bytes / 64);
-            return LongStream.iterate(step, size -> size + step)
-                    .filter(size -> size >= bytes || indexToFree.applyAsLong(size) >= index)
-                    .findFirst()
-                    .orElseThrow();
+            return Math.max(1, (positionOf(index) + segmentBytes - 1) / segmentBytes) * segmentBytes;
         }
     }
 
@@ -102,16 +111,16 @@ final class HistoryPlanner {
         long wantedBytes = Math.max(earlyBytes, check.indexBySize() > 0 ? log.bytesUpTo(check.indexBySize()) : 0);
         long wanted = wantedBytes > 0 ? log.indexToFree.applyAsLong(wantedBytes) : 0;
 
-        // Deleted data in the first segment is not behind any message. Nor is that of a trim whose segments still
-        // exist.
+        // Segments that are being deleted, and entries that are newer than the measurements, are no deleted data.
+        // The first index of the log is always at position 0, so the entry after it shows where these segments end.
+        long trimmedBytes = log.positionOf(log.movedIndex + 2) / log.segmentBytes * log.segmentBytes;
+        long garbageBytes = log.positionOf(check.appliedIndex()) - trimmedBytes - retainedBytes;
         long firstSegmentEnd = Math.max(log.movedIndex + 1, log.indexToFree.applyAsLong(log.segmentBytes));
         long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.limitBytes());
         if (check.usedRatio() < NEARLY_FULL_RATIO) {
             toleratedBytes = log.segmentBytes + Math.max(toleratedBytes, log.bytes / GARBAGE_DIVISOR);
         }
-        if (check.indexBySize() > 0
-                && log.bytes - retainedBytes > toleratedBytes
-                && log.indexToFree.applyAsLong(2 * log.segmentBytes) > log.movedIndex) {
+        if (check.indexBySize() > 0 && garbageBytes > toleratedBytes) {
             staying.removeIf(backlog -> oldestIndex(backlog) <= firstSegmentEnd);
         }
         long stayingEnd = lastIndexBefore(staying);
