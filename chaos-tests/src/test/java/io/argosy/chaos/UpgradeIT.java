@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
+import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.auth.ClusterSecret;
@@ -19,15 +20,18 @@ import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.rocketmq.client.apis.ClientException;
@@ -233,6 +237,52 @@ class UpgradeIT {
             upgradeWithAccessControl(cluster, secrets.user(), TestCluster.REQUEST_TIMEOUT, () -> {});
             program.withClientOf(release).run();
         }
+    }
+
+    @Test
+    @LongRun
+    void savedMessagesMoveToHistoryFilesAfterAnUpgradeFromFeatureLevel20() throws Exception {
+        Map<String, String> smallLog = Map.of("ARGOSY_RAFT_MAX_BYTES", "32MiB", "ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
+        Map<String, String> oldRelease = new HashMap<>(smallLog);
+        oldRelease.put("CHAOS_RELEASE", Release.LEVEL_20.unpack().toString());
+        try (TestCluster cluster =
+                        TestCluster.start("upgrade-saved", oldRelease).withEnvironment(smallLog);
+                ArgosyClient client = cluster.newClient();
+                var producer = client.producer().compression(Compression.NONE).build()) {
+            raiseFeatureLevelTo(cluster, 20);
+            List.of(TOPIC, "quiet", "flood").forEach(topic -> cluster.runCli("topic", "create", topic));
+            List<String> quiet =
+                    IntStream.range(0, 200).mapToObj(i -> "quiet-" + i).toList();
+            quiet.forEach(body -> producer.send(Message.of("quiet", body.getBytes(StandardCharsets.UTF_8))));
+            Runnable flood =
+                    () -> IntStream.range(0, 160).forEach(i -> producer.send(Message.of("flood", new byte[256 << 10])));
+            flood.run();
+            await().until(() -> hasPositive(cluster.metrics(cluster.awaitLeader()), "argosy_topic_saved_bytes"));
+
+            try (Application shop = new Application(cluster.grpcClient())) {
+                rollingUpgrade(cluster, () -> {
+                    flood.run();
+                    shop.awaitProgress();
+                });
+                raiseFeatureLevelTo(cluster, Feature.HISTORY_FILES.level());
+                flood.run();
+                shop.finish();
+            }
+
+            await().until(() -> IntStream.rangeClosed(1, 3)
+                    .allMatch(id -> hasPositive(cluster.metrics(id), "argosy_history_bytes")));
+            cluster.killAndRestartLeader();
+            assertThat(cluster.runCli("consume", "quiet", "--group", "late", "--count", "200")
+                            .lines()
+                            .map(line -> line.replaceFirst(".*(quiet-\\d+).*", "$1")))
+                    .containsAll(quiet);
+        }
+    }
+
+    private static boolean hasPositive(String metrics, String name) {
+        return metrics.lines()
+                .filter(line -> line.startsWith(name))
+                .anyMatch(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)) > 0);
     }
 
     @Test
