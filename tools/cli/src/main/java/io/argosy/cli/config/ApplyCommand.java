@@ -67,7 +67,8 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
 
     @Option(
             names = "--force",
-            description = "Switch access control on, or create a namespace, even if that can disrupt clients")
+            description =
+                    "Switch access control on, create a namespace or lower its storage limit, even if that can disrupt clients or delete messages")
     private boolean force;
 
     @Mixin

@@ -78,6 +78,13 @@ final class ClusterSettingsPlanner {
             return;
         }
         ClusterSettings after = applyDesiredSettings(oldSettings.toBuilder()).build();
+        after.getNamespaceStorageLimitsMap().forEach((name, bytes) -> {
+            if (shouldCheckClientImpact()
+                    && bytes < oldSettings.getNamespaceStorageLimitsOrDefault(name, Long.MAX_VALUE)) {
+                NamespaceCommand.storageLimitLoss(admin, connection, name, bytes)
+                        .ifPresent(loss -> plan.addProblem(loss + ". Raise the limit, or add --force"));
+            }
+        });
         if (!plan.options().checkOnly()) {
             validate(after);
         }

@@ -9,6 +9,7 @@ import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.SizeLimits;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.basics.ReserveConverter;
 import io.argosy.cli.basics.SizeLimitConverter;
@@ -68,7 +69,8 @@ public final class NamespaceCommand extends ParentCommand {
 
         @Option(
                 names = "--yes",
-                description = "Proceed even if clients of the namespace are connected or a broker group is unreachable")
+                description =
+                        "Proceed even if clients of the namespace are connected, a broker group is unreachable, or a storage limit deletes messages")
         private boolean confirmed;
 
         /**
@@ -151,6 +153,9 @@ public final class NamespaceCommand extends ParentCommand {
                 if (bytes != null) {
                     requireReservedSpaceFits(admin, connection, arguments.name, bytes);
                 }
+                if (storageBytes != null && !arguments.confirmed) {
+                    requireNoStorageLoss(admin, connection, arguments.name, storageBytes);
+                }
                 editor.change(draft -> {
                     if (!draft.settings.getNamespacesList().contains(arguments.name)) {
                         // An older CLI may have deleted a namespace of this name without removing its limits.
@@ -197,6 +202,9 @@ public final class NamespaceCommand extends ParentCommand {
                 description = STORAGE_HELP)
         private @Nullable Long storageBytes;
 
+        @Option(names = "--yes", description = "Proceed even if the storage limit deletes messages")
+        private boolean confirmed;
+
         @Override
         public void run() {
             Optional<Long> reserve = Optional.ofNullable(reserveBytes);
@@ -205,6 +213,8 @@ public final class NamespaceCommand extends ParentCommand {
                     reserve.isEmpty() && storage.isEmpty(), "nothing to change: specify --reserve or --storage");
             try (AdminClient admin = connection.openAdminClient()) {
                 reserve.ifPresent(bytes -> requireReservedSpaceFits(admin, connection, name, bytes));
+                storage.filter(any -> !confirmed)
+                        .ifPresent(bytes -> requireNoStorageLoss(admin, connection, name, bytes));
                 new ClusterSettingsEditor(admin, connection::printNote).change(draft -> {
                     CommandFailure.rejectIfPresent(
                             !draft.settings.getNamespacesList().contains(name),
@@ -255,6 +265,40 @@ public final class NamespaceCommand extends ParentCommand {
         } else {
             settings.putNamespaceReserves(namespace, bytes);
         }
+    }
+
+    /** Describes the loss if the namespace's topics retain more than the limit in some broker group. */
+    public static Optional<String> storageLimitLoss(
+            AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
+        if (limitBytes == 0) {
+            return Optional.empty();
+        }
+        var topics = new BrokerGroupFanOut(connection::printNote)
+                .queryWithLeaderCheck(
+                        admin,
+                        admin.groups(),
+                        brokerGroup -> admin.forGroup(brokerGroup).topics(namespace + "%", true));
+        for (var part : topics) {
+            long retained = part.response().stream()
+                    .flatMap(topic -> topic.statistics().stream())
+                    .mapToLong(figures -> figures.getSpace().getRetainedBytes())
+                    .sum();
+            if (retained > limitBytes) {
+                return Optional.of("the topics of namespace " + namespace + " retain "
+                        + TextFormatting.formatSize(retained)
+                        + " in broker group " + part.group().name() + ". A limit of " + SizeLimits.format(limitBytes)
+                        + " deletes their oldest messages at once, even unread ones");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static void requireNoStorageLoss(
+            AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
+        storageLimitLoss(admin, connection, namespace, limitBytes).ifPresent(loss -> {
+            throw CommandFailure.rejected(
+                    "nothing was changed: " + loss + ". Add --yes to confirm this for " + connection.clusterLabel());
+        });
     }
 
     /** Fails if the namespace's topics have already reserved more than the limit in some broker group. */

@@ -99,6 +99,20 @@ final class RetentionSettingsTest extends ClusterPerClass {
     }
 
     @Test
+    void storageLimitThatDeletesMessagesNeedsAConfirmation() throws IOException {
+        runOk("namespace create shop");
+        runOk("topic create shop%events");
+        runOk("produce shop%events --count 50 --size 1KiB");
+        String file = Files.writeString(directory.resolve("lower.yaml"), "namespaces: {shop: {storage: 2KiB}}")
+                .toString();
+
+        await().untilAsserted(() -> run(Run.splitArgs("apply --dry-run -f", file))
+                .assertFailed(4, "deletes their oldest messages", "--force"));
+        run("namespace alter shop --storage 2KiB").assertFailed(4, "deletes their oldest messages", "--yes");
+        runOk("namespace alter shop --storage 2KiB --yes").assertOutContains("can keep 2KiB");
+    }
+
+    @Test
     void applyAndExportAgree() throws IOException {
         runOk("topic create changed --retention-bytes 1GiB");
         String file = Files.writeString(directory.resolve("cluster.yaml"), """
