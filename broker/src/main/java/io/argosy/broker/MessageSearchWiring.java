@@ -72,7 +72,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
     private void rejectIfBackfillingLog() {
         RaftStatus status = node.status();
         if (status.backfilling() && !status.isLeader()) {
-            throw new NotCommittedException("older messages are still being copied from another replica");
+            throw new NotCommittedException("it lacks older log entries or history files, and is downloading them");
         }
     }
 }

@@ -4,6 +4,7 @@ import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFile.State;
 import io.argosy.broker.state.history.LocalHistory;
@@ -13,14 +14,18 @@ import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +50,7 @@ public final class HistoryFetcher implements AutoCloseable {
 
     private final RaftNode raft;
     private final Optional<BackupSource> backup;
+    private final ReplicatedState state;
     private final LocalHistory local;
     private final HistoryDirectory directory;
     private final ScheduledTaskThread thread;
@@ -63,6 +69,7 @@ public final class HistoryFetcher implements AutoCloseable {
             RaftNode raft, ReplicatedState state, Optional<BackupSource> backup, ScheduledTaskThread thread) {
         this.raft = raft;
         this.backup = backup;
+        this.state = state;
         this.local = state.localHistory();
         this.directory = local.directory();
         this.thread = thread;
@@ -108,6 +115,20 @@ public final class HistoryFetcher implements AutoCloseable {
             });
             retryMillis = Math.min(2 * retryMillis, RETRY_MILLIS_MAX);
         }
+    }
+
+    /** Returns the times before which each topic must be truncated if the file is lost. */
+    private Map<String, Instant> endTimesByTopic(HistoryFile file) {
+        Map<String, Instant> times = new TreeMap<>();
+        for (HistoryExtent extent : state.history().extentsOf(file.id())) {
+            state.topics()
+                    .topic(extent.topicId())
+                    .ifPresent(topic -> times.merge(
+                            topic.name(),
+                            Instant.ofEpochMilli(extent.lastMillis() + 1),
+                            BinaryOperator.maxBy(Instant::compareTo)));
+        }
+        return times;
     }
 
     private static List<ReplicaId> sourcesOf(RaftStatus status) {
@@ -210,7 +231,11 @@ public final class HistoryFetcher implements AutoCloseable {
                 // A staged file is listed a moment before the leader can supply it.
                 if (retryMillis >= 1000 && !problem.equals(lastProblem)) {
                     lastProblem = problem;
-                    log.warn("cannot download a history file, retrying file={} cause={}", file.name(), problem);
+                    log.warn(
+                            "cannot download a history file, retrying file={} holdsMessagesBefore={} cause={}",
+                            file.name(),
+                            endTimesByTopic(file),
+                            problem);
                 }
             }
             downloading = false;

@@ -34,7 +34,8 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
         if (topic.retainsForever() && cause != Cause.RESERVE) {
             return rejects + "it keeps its messages forever, and they fill its share of " + ByteSizes.format(limitBytes)
                     + "; delete old ones with " + ShellQuoting.inSentence("argosy topic truncate " + quoted)
-                    + ", give the topic a --retention or --retention-bytes, or ask an operator to raise " + more;
+                    + ", give the topic a --retention or --retention-bytes with --immediately, or ask an operator to raise "
+                    + more;
         }
         Optional<String> shown =
                 group.filter(name -> Namespaces.prefixOf(name).equals(Namespaces.prefixOf(topic.name())));

@@ -260,8 +260,9 @@ final class MessageSearchCommands {
         try {
             status.accept(runSearch(search));
         } catch (NotCommittedException e) {
-            log.debug("the log is being replaced", e);
-            responses.onError(busyError("this replica is copying its log from another replica: try again in a moment"));
+            log.debug("a search cannot read the messages", e);
+            responses.onError(
+                    busyError("this replica cannot search now (" + e.getMessage() + "): try again in a moment"));
             return;
         } catch (StatusRuntimeException e) {
             responses.onError(e); // The caller lacks a permission.
