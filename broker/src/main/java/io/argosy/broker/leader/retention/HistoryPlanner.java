@@ -84,7 +84,7 @@ final class HistoryPlanner {
     static Move planMove(RetentionCheck check, Log log, List<TopicBacklog> backlogs) {
         long retainedBytes =
                 backlogs.stream().mapToLong(TopicBacklog::retainedLogBytes).sum();
-        // Whatever its retention, an undeletable backlog leaves the log only by a move.
+        // An undeletable backlog leaves the log only by a move, even if its retention is short.
         List<TopicBacklog> shortLived = backlogs.stream()
                 .filter(backlog -> 2 * backlog.undeletableBytes() <= backlog.retainedBytes())
                 .filter(backlog ->

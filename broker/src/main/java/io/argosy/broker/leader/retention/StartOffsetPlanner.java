@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,7 +119,6 @@ record StartOffsetPlanner(QueueIndex queues) {
      * because a search in all queues together would take too long.
      */
     private long logIndexAt(TopicBacklog backlog, boolean unread, double fraction) {
-        record Span(int queueId, long from) {}
         int topicId = backlog.topic().topicId();
         // Without sizes, all messages count alike.
         boolean byOffset = backlog.sizesAreLowerBounds();
@@ -126,23 +126,22 @@ record StartOffsetPlanner(QueueIndex queues) {
         long total = 0;
         for (int queueId = 0; queueId < backlog.topic().queueCount(); queueId++) {
             long border = backlog.firstUnreadOffsets().getOrDefault(queueId, Long.MAX_VALUE);
-            long from = coordinate(topicId, queueId, unread ? border : 0, byOffset);
-            long to = coordinate(topicId, queueId, unread ? Long.MAX_VALUE : border, byOffset);
-            if (from < to) {
-                spans.put(total, new Span(queueId, from));
-                total += to - from;
+            var span = new Span(
+                    queueId,
+                    pointAt(topicId, queueId, unread ? border : 0, byOffset),
+                    pointAt(topicId, queueId, unread ? Long.MAX_VALUE : border, byOffset));
+            if (span.size() > 0) {
+                spans.put(total, span);
+                total += span.size();
             }
         }
-        int sampleCount = spans.isEmpty() ? 0 : Math.min(SAMPLES_MAX, 64 + 8 * spans.size());
+        int sampleCount = spans.isEmpty() ? 0 : Math.min(SAMPLES_MAX, 64 + 4 * spans.size());
         List<Long> samples = new ArrayList<>();
         for (int i = 0; i < sampleCount; i++) {
             long position = (long) (i * GOLDEN_RATIO % 1 * total);
             Map.Entry<Long, Span> span = Objects.requireNonNull(spans.floorEntry(position));
-            int queueId = span.getValue().queueId;
-            long at = span.getValue().from + position - span.getKey();
             try {
-                samples.add(queues.firstMessageAtOrAfter(
-                                topicId, queueId, byOffset ? at : queues.offsetAtBytes(topicId, queueId, at))
+                samples.add(sample(topicId, span.getValue(), position - span.getKey(), byOffset)
                         .map(MessagePosition::logIndex)
                         .orElse(0L));
             } catch (CorruptEntryException e) {
@@ -157,11 +156,31 @@ record StartOffsetPlanner(QueueIndex queues) {
         return samples.get((int) (fraction * samples.size()));
     }
 
-    /** Returns the position in its queue of the first retained message at or after the offset, as an offset or in bytes. */
-    private long coordinate(int topicId, int queueId, long offset, boolean byOffset) {
+    /** A position in a queue. Its coordinate is in bytes, or else it is the offset. */
+    private record Point(long offset, long coordinate) {}
+
+    private record Span(int queueId, Point from, Point to) {
+
+        long size() {
+            return to.coordinate - from.coordinate;
+        }
+    }
+
+    /** Returns a message near a distance from the span's start. A search is needed only if the messages differ in size. */
+    private Optional<MessagePosition> sample(int topicId, Span span, long distance, boolean byOffset) {
+        long guess = span.from.offset + (long) ((double) distance / span.size() * (span.to.offset - span.from.offset));
+        long wanted = span.from.coordinate + distance;
+        return queues.firstMessageAtOrAfter(topicId, span.queueId, guess)
+                .filter(found -> byOffset || Math.abs(found.queueBytesBefore() - wanted) <= span.size() / 50)
+                .or(() -> queues.firstMessageAtOrAfter(
+                        topicId, span.queueId, byOffset ? guess : queues.offsetAtBytes(topicId, span.queueId, wanted)));
+    }
+
+    /** Returns the position of the first retained message at or after the offset. */
+    private Point pointAt(int topicId, int queueId, long offset, boolean byOffset) {
+        long end = queues.maxOffset(topicId, queueId);
         return queues.firstMessageAtOrAfter(topicId, queueId, offset)
-                .map(message -> byOffset ? message.offset() : message.queueBytesBefore())
-                .orElseGet(() ->
-                        byOffset ? queues.maxOffset(topicId, queueId) : queues.cumulativeQueueBytes(topicId, queueId));
+                .map(message -> new Point(message.offset(), byOffset ? message.offset() : message.queueBytesBefore()))
+                .orElseGet(() -> new Point(end, byOffset ? end : queues.cumulativeQueueBytes(topicId, queueId)));
     }
 }
