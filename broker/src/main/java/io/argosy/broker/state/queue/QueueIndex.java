@@ -1043,7 +1043,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             trimPointChanged = false;
             startOffsets.publishChanges();
             trim = appliedTrim;
-            cleaner.scheduleCleanup();
+            if (movedIndex() == 0) {
+                cleaner.scheduleCleanup(); // Otherwise the next move starts a pass, which covers these rows too.
+            }
         }
     }
 
