@@ -1043,9 +1043,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             trimPointChanged = false;
             startOffsets.publishChanges();
             trim = appliedTrim;
-            if (movedIndex() == 0) {
-                cleaner.scheduleCleanup(); // Otherwise the next move starts a pass, which covers these rows too.
-            }
+            cleaner.scheduleCleanup();
         }
     }
 
