@@ -20,6 +20,8 @@ import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.TopicRisk;
 import io.argosy.proto.v1.UndeleteRequest;
@@ -132,8 +134,15 @@ class RefuseBacklogAdmissionTest {
 
     @Test
     void topicThatHasBeenReadIsReportedOnlyAsARiskToItsRetention() throws IOException {
-        long startMillis = System.currentTimeMillis();
         createBacklog("read");
+        assertAccepted(seekAs(TENANT, seekRequest("read", 0)));
+        var figures = ListGroupsRequest.newBuilder().setFigures(true).build();
+        long oldestMillis = await().until(
+                        () -> adminAs(TestUser.SUPERUSER).listGroups(figures).getFiguresList().stream()
+                                .mapToLong(GroupFigures::getOldestUnreadMillis)
+                                .max()
+                                .orElse(0),
+                        millis -> millis > 0);
         assertAccepted(seekAs(TENANT, seekRequest("read", 20)));
 
         await().untilAsserted(() -> {
@@ -150,7 +159,7 @@ class RefuseBacklogAdmissionTest {
             assertThat(topic.getSpace().getRetainedBytes())
                     .isBetween(25L << 20, 26L << 20)
                     .isEqualTo(topic.getLogSpace().getRetainedBytes());
-            assertThat(topic.getSpace().getOldestMessageMillis()).isBetween(startMillis, System.currentTimeMillis());
+            assertThat(topic.getSpace().getOldestMessageMillis()).isEqualTo(oldestMillis);
         });
     }
 
