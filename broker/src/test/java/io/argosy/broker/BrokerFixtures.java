@@ -3,6 +3,9 @@ package io.argosy.broker;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.state.command.CleanupPolicy;
+import io.argosy.broker.state.command.CompactionPolicy;
+import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
@@ -11,6 +14,8 @@ import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.CompactionSettings;
+import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.wire.access.AuthenticationResult;
 import java.time.Duration;
 import java.util.Optional;
@@ -53,6 +58,37 @@ public final class BrokerFixtures {
                 whenFull, retention, Optional.empty(), Optional.empty(), OptionalInt.empty(), OptionalInt.empty());
     }
 
+    /** Returns the change that sets only the cleanup policy. {@link CompactionPolicy#of} sets all values. */
+    public static CompactionPolicy cleanupPolicy(CleanupPolicy cleanup) {
+        return new CompactionPolicy(
+                Optional.of(cleanup), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 0, 0);
+    }
+
+    /** Returns the command that creates a topic with compaction settings and the default retention. */
+    public static CreateTopic compactedTopic(long nowMillis, String name, int queueCount, CompactionPolicy compaction) {
+        return new CreateTopic(
+                nowMillis,
+                name,
+                queueCount,
+                CreateTopic.RETENTION_DEFAULT,
+                FullLogPolicy.DELETE_OLDEST,
+                TopicType.NORMAL,
+                0,
+                Optional.empty(),
+                MessagePolicy.NONE,
+                Optional.empty(),
+                compaction);
+    }
+
+    /** Returns the admin request that creates a topic with the cleanup policy {@code compact}. */
+    public static CreateTopicRequest.Builder compactedTopicRequest(String name, int queueCount) {
+        return CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(queueCount)
+                .setCompaction(CompactionSettings.newBuilder()
+                        .setCleanupPolicy(io.argosy.proto.v1.CleanupPolicy.CLEANUP_POLICY_COMPACT));
+    }
+
     /** Returns the view of a topic with default settings. */
     public static TopicView topicView(String name, int topicId, int queueCount, Duration retention) {
         return topicView(name, topicId, queueCount, retention, FullLogPolicy.DELETE_OLDEST);
@@ -76,6 +112,7 @@ public final class BrokerFixtures {
                 0,
                 MessagePolicy.NONE,
                 /* pinned= */ false,
-                RetentionSizeLimit.NONE);
+                RetentionSizeLimit.NONE,
+                CompactionPolicy.NONE);
     }
 }

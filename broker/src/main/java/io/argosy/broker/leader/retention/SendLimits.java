@@ -21,6 +21,7 @@ public final class SendLimits {
     private final Map<Integer, Long> reserves;
     private final SharedBudget budget;
     private final long totalBytes;
+    private final long totalBytesMax;
     private final Map<Integer, Long> bytesByTopic = new HashMap<>();
     private final Map<String, Long> bytesByNamespace = new HashMap<>();
 
@@ -42,13 +43,11 @@ public final class SendLimits {
         }
         this.totalBytes =
                 backlogs.stream().mapToLong(TopicBacklog::undeletableBytes).sum();
+        this.totalBytesMax = (long) (UNDELETABLE_RATIO * limits.limitBytes());
         long reservedBytes =
                 reserves.values().stream().mapToLong(Long::longValue).sum();
         this.budget = limits.divideBudgetAmongTopics(
-                limits.hasHistoryFiles()
-                        ? (long) (UNDELETABLE_RATIO * limits.limitBytes()) - reservedBytes
-                        : limits.poolBytes(),
-                uses);
+                limits.hasHistoryFiles() ? totalBytesMax - reservedBytes : limits.poolBytes(), uses);
     }
 
     long reserveOf(int topicId) {
@@ -60,7 +59,7 @@ public final class SendLimits {
         int topicId = topic.topicId();
         // The budget counts a topic above its share only in part, but all its bytes take space.
         long freeBytes = limits.hasHistoryFiles()
-                ? (long) (UNDELETABLE_RATIO * limits.limitBytes()) - totalBytes + bytesByTopic.getOrDefault(topicId, 0L)
+                ? totalBytesMax - totalBytes + bytesByTopic.getOrDefault(topicId, 0L)
                 : Long.MAX_VALUE;
         long share = Math.min(
                 budget.shareOf(topicId, limits.namespaceOf(topic)), Math.max(0, freeBytes - reserveOf(topicId)));
@@ -91,7 +90,7 @@ public final class SendLimits {
         long shareBytes = shareBytes(topic);
         Cause cause = shareBytes == namespaceShareBytes(topic)
                 ? Cause.NAMESPACE
-                : topic.retainsForever() ? Cause.FOREVER : Cause.SHARE;
+                : topic.keepsAllWhenFull() ? Cause.FOREVER : Cause.SHARE;
         Limit share = new Limit(cause, shareBytes, backlog.undeletableBytes());
         Limit reserve = new Limit(
                 Cause.RESERVE, reserves.getOrDefault(topic.topicId(), topic.reserveBytes()), backlog.unreadBytes());

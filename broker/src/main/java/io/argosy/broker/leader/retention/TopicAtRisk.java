@@ -73,7 +73,7 @@ public record TopicAtRisk(
         }
         long retainableBytes = policy.retainableBytes(backlog);
         return hasHistoryFiles
-                        && !backlog.topic().retainsForever()
+                        && !backlog.topic().keepsAllWhenFull()
                         && nearlyFills(backlog.retainedBytes(), retainableBytes)
                 ? Optional.of(
                         new TopicAtRisk(backlog, retainableBytes, isProtected, Consequence.SHORTENS_RETENTION, largest))

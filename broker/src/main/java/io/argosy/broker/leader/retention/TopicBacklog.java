@@ -46,12 +46,12 @@ public record TopicBacklog(
 
     /** Returns whether the topic's settings keep a lack of space from deleting some of its messages. */
     public static boolean hasUndeletableMessages(TopicView topic) {
-        return !topic.isDeleted() && (topic.retainsForever() || topic.rejectsWhenFull());
+        return !topic.isDeleted() && (topic.keepsAllWhenFull() || topic.rejectsWhenFull());
     }
 
     /** Returns the size of the messages that a lack of space never deletes. */
     public long undeletableBytes() {
-        return !hasUndeletableMessages(topic) ? 0 : topic.retainsForever() ? retainedBytes : unreadBytes;
+        return !hasUndeletableMessages(topic) ? 0 : topic.keepsAllWhenFull() ? retainedBytes : unreadBytes;
     }
 
     /** Returns the same measurements for a topic whose settings have changed. */

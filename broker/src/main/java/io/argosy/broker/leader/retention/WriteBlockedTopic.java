@@ -18,7 +18,7 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
         RESERVE,
         /** The share of a {@code refuse} topic. */
         SHARE,
-        /** The share of a topic that keeps its messages forever. */
+        /** The share of a topic that keeps its messages forever, or is compacted. */
         FOREVER,
         /** The storage limit of the topic's namespace. */
         NAMESPACE,
@@ -31,6 +31,12 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
         String rejects = "topic " + topic.name() + " rejects new messages: ";
         String quoted = ShellQuoting.quoteLastArgument(topic.name());
         String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
+        if (topic.isCompacted() && cause != Cause.RESERVE) {
+            return rejects + "it is compacted, and its messages fill its share of " + ByteSizes.format(limitBytes)
+                    + "; let compaction remove more with a lower --min-dirty-ratio or --min-compaction-lag, delete old"
+                    + " messages with " + ShellQuoting.inSentence("argosy topic truncate " + quoted)
+                    + ", or ask an operator to raise " + more;
+        }
         if (topic.retainsForever() && cause != Cause.RESERVE) {
             return rejects + "it keeps its messages forever, and they fill its share of " + ByteSizes.format(limitBytes)
                     + "; delete old ones with " + ShellQuoting.inSentence("argosy topic truncate " + quoted)

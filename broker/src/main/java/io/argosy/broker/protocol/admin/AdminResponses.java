@@ -125,16 +125,19 @@ public final class AdminResponses {
                 .setTtlMillis(topic.defaultTtlMillis())
                 .setDedupWindowMillis(topic.dedupWindow().toMillis())
                 .setPinned(topic.pinned())
+                .setCompaction(TopicProtoConverter.toProto(topic.compaction()))
+                .setCompactsFromMillis(zeroIfPast(topic.compaction().compactsFromMillis(), nowMillis))
+                .setDeletesFromMillis(zeroIfPast(topic.compaction().deletesFromMillis(), nowMillis))
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
                 .setRetentionBytes(topic.retentionBytesOrZero())
-                .setOldRetentionBytes(limitIsPending ? zeroIfUnlimited(limit.previousBytes()) : 0)
+                .setOldRetentionBytes(limitIsPending ? RetentionSizeLimit.zeroIfUnlimited(limit.previousBytes()) : 0)
                 .setOldRetentionBytesUntilMillis(limitIsPending ? limit.graceUntilMillis() : 0)
                 .build();
     }
 
-    private static long zeroIfUnlimited(long bytes) {
-        return bytes == RetentionSizeLimit.UNLIMITED ? 0 : bytes;
+    private static long zeroIfPast(long millis, long nowMillis) {
+        return nowMillis < millis ? millis : 0;
     }
 
     /** Returns the page size for a requested limit, applying the default and the maximum. */

@@ -152,6 +152,7 @@ final class ChangeSimulation {
                         .setReserveBytes(request.getLike().getReserveBytes())
                         .setRetentionMillis(request.getLike().getRetentionMillis())
                         .setRetentionBytes(request.getLike().getRetentionBytes())
+                        .setCompaction(request.getLike().getCompaction())
                         .setTypeValue(request.getLike().getTypeValue())
                         .setTtlMillis(request.getLike().getTtlMillis())
                         .setDedupWindowMillis(request.getLike().getDedupWindowMillis())
@@ -177,6 +178,7 @@ final class ChangeSimulation {
                 .or(() -> current.map(TopicView::whenFull))
                 .orElse(FullLogPolicy.DELETE_OLDEST);
         Optional<TopicView> changed = current.map(topic -> topic.withStorageSettings(queueCount, whenFull, bytes)
+                .withCompaction(TopicProtoConverter.toCompactionPolicy(request.getCompaction()))
                 .withRetention(
                         request.getRetentionMillis() == 0
                                 ? topic.retention()

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Checks the admin requests that make stored messages undeletable: the unread ones of a {@code refuse} topic, or all of a
- * topic whose retention is forever. Beyond the topic's share they take space from all topics, so only a caller that may
+ * compacted topic or a topic whose retention is forever. Beyond the topic's share they take space from all topics, so only a caller that may
  * manage the cluster can exceed it. Each method returns the reason to reject the request. Call them on the leader; they
  * may block on the state store.
  *
@@ -31,21 +31,21 @@ record RefuseBacklogAdmission(
     }
 
     Optional<String> checkTopicChange(TopicView topic, TopicView changed) {
-        boolean raises = !topic.retainsForever()
-                && (changed.retainsForever()
+        boolean raises = !topic.keepsAllWhenFull()
+                && (changed.keepsAllWhenFull()
                         || !topic.rejectsWhenFull()
                         || changed.reserveBytes() < topic.reserveBytes());
         return raises && appliesTo(changed)
                 ? checkBacklogFits(
                         dependencies.leader().backlogs().backlogOf(topic).withTopic(changed),
-                        changed.retainsForever()
+                        changed.keepsAllWhenFull()
                                 ? "Truncate the topic first, or ask"
                                 : "Consume or skip messages first, or ask")
                 : Optional.empty();
     }
 
     Optional<String> checkOffsetReset(TopicView topic, String group, Map<Integer, Long> offsets) {
-        return !topic.retainsForever() && appliesTo(topic)
+        return !topic.keepsAllWhenFull() && appliesTo(topic)
                 ? dependencies
                         .leader()
                         .backlogs()
@@ -61,14 +61,14 @@ record RefuseBacklogAdmission(
     }
 
     private boolean appliesTo(TopicView topic) {
-        return (topic.whenFull() == FullLogPolicy.REFUSE || topic.retainsForever())
+        return (topic.whenFull() == FullLogPolicy.REFUSE || topic.keepsAllWhenFull())
                 && dependencies.state().features().isOn(Feature.RESERVES)
                 && !caller.isAllowed(Action.MANAGE, Resource.CLUSTER, "");
     }
 
     private Optional<String> checkBacklogFits(TopicBacklog after, String nextStep) {
         TopicView changed = after.topic();
-        long bytes = changed.retainsForever() ? after.retainedBytes() : after.unreadBytes();
+        long bytes = changed.keepsAllWhenFull() ? after.retainedBytes() : after.unreadBytes();
         if (bytes == 0) {
             return Optional.empty();
         }
@@ -81,9 +81,11 @@ record RefuseBacklogAdmission(
         return bytes <= limitBytes
                 ? Optional.empty()
                 : Optional.of("topic " + changed.name() + " would have " + ByteSizes.format(bytes)
-                        + (changed.retainsForever()
-                                ? " of messages with --retention forever"
-                                : " of unread messages with --when-full refuse")
+                        + (changed.isCompacted()
+                                ? " of messages with compaction"
+                                : changed.retainsForever()
+                                        ? " of messages with --retention forever"
+                                        : " of unread messages with --when-full refuse")
                         + ", but its share of the storage of broker group " + dependencies.groupName() + " is "
                         + ByteSizes.format(limitBytes) + ". " + nextStep
                         + " a user that may manage the cluster to make this change");

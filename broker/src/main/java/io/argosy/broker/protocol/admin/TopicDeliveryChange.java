@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
@@ -10,8 +11,9 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks the name, the type, the queue count and the message policy that a request would give a topic. */
-record TopicDeliveryChange(String name, TopicType type, int queueCount, MessagePolicy policy) {
+/** Checks the name, the type, the queue count, the message policy and the compaction that a request would give a topic. */
+record TopicDeliveryChange(
+        String name, TopicType type, int queueCount, MessagePolicy policy, CompactionPolicy compaction) {
 
     static TopicDeliveryChange of(AlterTopicRequest request, Optional<TopicView> current) {
         return new TopicDeliveryChange(
@@ -22,7 +24,12 @@ record TopicDeliveryChange(String name, TopicType type, int queueCount, MessageP
                 Math.max(
                         request.getQueueCount(),
                         current.map(TopicView::queueCount).orElse(0)),
-                TopicProtoConverter.toMessagePolicy(request).withoutDefaults());
+                current.map(TopicView::messagePolicy)
+                        .orElse(MessagePolicy.NONE)
+                        .mergedWith(TopicProtoConverter.toMessagePolicy(request)),
+                current.map(TopicView::compaction)
+                        .orElse(CompactionPolicy.NONE)
+                        .mergedWith(TopicProtoConverter.toCompactionPolicy(request.getCompaction()), 0));
     }
 
     /** Ends the call and returns true if the change is invalid, or needs a higher feature level. */
@@ -42,12 +49,15 @@ record TopicDeliveryChange(String name, TopicType type, int queueCount, MessageP
     }
 
     private Optional<String> limitViolation() {
-        return TopicLimits.validate(name, type, queueCount, policy);
+        return TopicLimits.validate(name, type, queueCount, policy)
+                .or(() -> TopicLimits.validate(compaction))
+                .or(() -> TopicLimits.compactionConflict(name, type, policy, compaction));
     }
 
     private Stream<Feature> requiredFeatures() {
         return Stream.of(
                         Optional.of(Feature.PRIORITY_TOPICS).filter(feature -> type == TopicType.PRIORITY),
+                        Optional.of(Feature.HISTORY_FILES).filter(feature -> !compaction.equals(CompactionPolicy.NONE)),
                         policy.ttl().map(ttl -> Feature.MESSAGE_EXPIRY),
                         policy.dedupWindow().map(window -> Feature.CHOSEN_MESSAGE_IDS))
                 .flatMap(Optional::stream);

@@ -5,6 +5,7 @@ import static io.argosy.broker.protocol.admin.DelayedMessageHandler.LOOKUPS_MAX;
 import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -112,10 +113,12 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 ResourceNames.topicNameError(request.getName()).or(() -> TopicLimits.validate(queueCount, retention));
         MessagePolicy policy =
                 TopicProtoConverter.toMessagePolicy(request.getTtlMillis(), request.getDedupWindowMillis());
+        CompactionPolicy compaction =
+                TopicProtoConverter.toCompactionPolicy(request.getCompaction()).withoutDefaults();
         var retained = new TopicRetentionChange(retention.toMillis(), request.getRetentionBytes());
         if (call.rejectIfInvalid(problem)
                 || retained.rejects(call)
-                || new TopicDeliveryChange(request.getName(), type, queueCount, policy).rejects(call)
+                || new TopicDeliveryChange(request.getName(), type, queueCount, policy, compaction).rejects(call)
                 || (isNewTopic(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), queueCount))) {
             return;
         }
@@ -123,6 +126,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 || whenFull != FullLogPolicy.DELETE_OLDEST
                 || reserve.isPresent()
                 || retained.sizeLimit().isPresent()
+                || !compaction.equals(CompactionPolicy.NONE)
                 || !policy.equals(MessagePolicy.NONE);
         long changedMillis =
                 chosen ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, clock.millis()) : 0;
@@ -136,7 +140,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 changedMillis,
                 reserve,
                 policy,
-                retained.sizeLimit());
+                retained.sizeLimit(),
+                compaction);
         call.propose(command, TopicCommandOutcome.class, this::toCreateTopicResponse);
     }
 
@@ -163,12 +168,15 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .or(() -> validateTopicExtension(request));
         TopicType type = TopicProtoConverter.toTopicType(like.getType()).orElse(TopicType.NORMAL);
         MessagePolicy policy = TopicProtoConverter.toMessagePolicy(like.getTtlMillis(), like.getDedupWindowMillis());
+        CompactionPolicy compaction =
+                TopicProtoConverter.toCompactionPolicy(like.getCompaction()).withoutDefaults();
         var retained = new TopicRetentionChange(retention.toMillis(), like.getRetentionBytes());
         if (call.rejectIfInvalid(problem)
                 || retained.rejects(call)
                 || request.getReadersList().stream()
                         .anyMatch(reader -> call.rejectIfUnsupportedGroupName(reader.getGroup()))
-                || new TopicDeliveryChange(request.getName(), type, like.getQueueCount(), policy).rejects(call)
+                || new TopicDeliveryChange(request.getName(), type, like.getQueueCount(), policy, compaction)
+                        .rejects(call)
                 || (isNewTopic(request.getName())
                         && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {
             return;
@@ -197,7 +205,10 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 new ExtendTopicToBrokerGroup(
                         clock.millis(),
                         request.getName(),
-                        settings.withReserve(reserve).withMessagePolicy(policy).withSizeLimit(retained.sizeLimit()),
+                        settings.withReserve(reserve)
+                                .withMessagePolicy(policy)
+                                .withSizeLimit(retained.sizeLimit())
+                                .withCompaction(compaction),
                         readers),
                 TopicCommandOutcome.class,
                 this::toCreateTopicResponse);
@@ -207,6 +218,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         if (TopicProtoConverter.toTopicType(request.getLike().getType()).equals(Optional.of(TopicType.FIFO))) {
             return Optional.of("a FIFO topic must be hosted on one broker group, because order is not preserved across"
                     + " broker groups");
+        }
+        if (TopicPlacementPolicy.isCompacted(request.getLike().getCompaction())) {
+            return Optional.of("a compacted topic " + TopicPlacementPolicy.COMPACTED_SINGLE_BROKER_GROUP_REASON);
         }
         if (request.getLike().getPinned()) {
             return Optional.of(TopicPlacementPolicy.pinnedTopicText(request.getName()));
@@ -245,6 +259,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     private AdminStatus failureStatus(TopicCommandOutcome outcome) {
         if (outcome instanceof TopicCommandOutcome.Missing missing) {
             return noSuchTopic(missing.name());
+        }
+        if (outcome instanceof TopicCommandOutcome.Conflict conflict) {
+            return AdminResponses.status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, conflict.reason());
         }
         if (outcome instanceof TopicCommandOutcome.TooManyQueues) {
             return TOO_MANY_QUEUES;
@@ -302,6 +319,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 request.hasRetentionBytes() && dependencies.state().features().isOn(Feature.HISTORY_FILES)
                         ? retained.sizeLimit().or(() -> Optional.of(RetentionSizeLimit.NONE))
                         : Optional.empty();
+        CompactionPolicy compaction = dependencies.state().features().isOn(Feature.HISTORY_FILES)
+                ? TopicProtoConverter.toCompactionPolicy(request.getCompaction())
+                : CompactionPolicy.NONE;
         boolean unpin = request.getUnpin() && dependencies.state().features().isOn(Feature.KAFKA_PROTOCOL);
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
@@ -315,6 +335,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .withReserve(reserve)
                 .withMessagePolicy(policy)
                 .withSizeLimit(sizeLimit)
+                .withCompaction(compaction)
                 .withPinned(unpin ? Optional.of(false) : Optional.empty());
         if (!settings.hasOnlyFeatureLevel2Attributes() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
@@ -324,10 +345,12 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         long now = clock.millis();
-        RetentionGracePeriod old =
-                (retention.isEmpty() && sizeLimit.isEmpty()) || request.getAtOnce() || !call.allReplicasSupportUndo()
-                        ? RetentionGracePeriod.NONE
-                        : RetentionGracePeriod.forAnHour(now);
+        boolean mayDelete = retention.isPresent()
+                || sizeLimit.isPresent()
+                || compaction.givenCleanup().isPresent();
+        RetentionGracePeriod old = !mayDelete || request.getAtOnce() || !call.allReplicasSupportUndo()
+                ? RetentionGracePeriod.NONE
+                : RetentionGracePeriod.forAnHour(now);
         long tooOld = retention.isEmpty() || old.equals(RetentionGracePeriod.NONE)
                 ? 0
                 : countMessagesStoredBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
@@ -343,6 +366,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             }
             String warning = topic.filter(any -> retention.isPresent()
                             || reserve.isPresent()
+                            || compaction.givenCleanup().isPresent()
                             || settings.whenFull().isPresent())
                     .flatMap(found -> dependencies.leader().space().warningFor(found.withStorageSettings(settings)))
                     .orElse("");

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.state.command.CleanupPolicy;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
@@ -7,6 +9,7 @@ import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.TopicReader;
 import java.time.Duration;
 import java.util.Optional;
@@ -86,6 +89,40 @@ final class TopicProtoConverter {
             case WRITE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_WRITE;
             case NONE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_NONE;
         };
+    }
+
+    static CompactionPolicy toCompactionPolicy(CompactionSettings asked) {
+        Optional<CleanupPolicy> cleanup = switch (asked.getCleanupPolicy()) {
+            case CLEANUP_POLICY_DELETE -> Optional.of(CleanupPolicy.DELETE);
+            case CLEANUP_POLICY_COMPACT -> Optional.of(CleanupPolicy.COMPACT);
+            case CLEANUP_POLICY_COMPACT_DELETE -> Optional.of(CleanupPolicy.COMPACT_DELETE);
+            case CLEANUP_POLICY_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+        return new CompactionPolicy(
+                cleanup,
+                Optional.of(asked.getDeleteRetentionMillis()).filter(any -> asked.hasDeleteRetentionMillis()),
+                Optional.of(asked.getMinLagMillis()).filter(any -> asked.hasMinLagMillis()),
+                Optional.of(asked.getMaxLagMillis()).filter(any -> asked.hasMaxLagMillis()),
+                Optional.of(asked.getMinDirtyRatio()).filter(any -> asked.hasMinDirtyRatio()),
+                0,
+                0);
+    }
+
+    /** Returns all five settings, including the defaults. */
+    static CompactionSettings toProto(CompactionPolicy policy) {
+        CompactionPolicy all = policy.asReplacement();
+        return CompactionSettings.newBuilder()
+                .setCleanupPolicy(
+                        switch (all.cleanup()) {
+                            case DELETE -> io.argosy.proto.v1.CleanupPolicy.CLEANUP_POLICY_DELETE;
+                            case COMPACT -> io.argosy.proto.v1.CleanupPolicy.CLEANUP_POLICY_COMPACT;
+                            case COMPACT_DELETE -> io.argosy.proto.v1.CleanupPolicy.CLEANUP_POLICY_COMPACT_DELETE;
+                        })
+                .setDeleteRetentionMillis(all.givenDeleteRetentionMillis().orElseThrow())
+                .setMinLagMillis(all.givenMinLagMillis().orElseThrow())
+                .setMaxLagMillis(all.maxLagMillis())
+                .setMinDirtyRatio(all.dirtyRatio())
+                .build();
     }
 
     /** Returns the policy of a new topic. */

@@ -39,7 +39,8 @@ final class UnreadMessageReport {
                         .setGroup(full.group().orElse(""))
                         .setIsShare(full.cause() != WriteBlockedTopic.Cause.RESERVE)
                         .setKeepsForever(
-                                full.topic().retainsForever() && full.cause() != WriteBlockedTopic.Cause.RESERVE)
+                                full.topic().keepsAllWhenFull() && full.cause() != WriteBlockedTopic.Cause.RESERVE)
+                        .setCompacted(full.topic().isCompacted())
                         .setIsNamespaceLimit(full.cause() == WriteBlockedTopic.Cause.NAMESPACE)
                         .setReserveBytes(full.limitBytes())));
         Map<Boolean, List<TopicRisk>> risks = leader.topicsAtRisk().stream()
@@ -64,7 +65,8 @@ final class UnreadMessageReport {
                 .setGroup(risk.backlog().slowestGroup().orElse(""))
                 .setUnreadBytes(risk.backlog().unreadBytes())
                 .setRetainedBytes(risk.backlog().retainedBytes())
-                .setKeepsForever(risk.topic().retainsForever() && !isLimitedByReserve)
+                .setKeepsForever(risk.topic().keepsAllWhenFull() && !isLimitedByReserve)
+                .setCompacted(risk.topic().isCompacted())
                 .setShareBytes(risk.shareBytes())
                 .setIsProtected(risk.isBacklogProtected())
                 .setConsequence(

@@ -73,7 +73,8 @@ public record BrokerRoutes(
                         view.queueCount(),
                         acceptedTypes(view),
                         TopicQueues.permission(
-                                view.permission().mayRead(), view.permission().mayWrite()))))
+                                view.permission().mayRead(), view.permission().mayWrite()),
+                        view.isCompacted())))
                 .orElse(List.of());
     }
 

@@ -75,7 +75,8 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
                         assumeAvailableDuringElection(place.group()),
                         place.queueCount(),
                         place.acceptTypes(),
-                        place.permission()));
+                        place.permission(),
+                        place.compacted()));
         return Stream.concat(here, remoteRoutes.placements(topic).stream())
                 .sorted(Comparator.comparing(place -> place.group().name()))
                 .toList();

@@ -77,6 +77,7 @@ final class TopicChangeHistory {
                         .map(MessageType::getNumber)
                         .toList())
                 .setPinned(topic.pinned())
+                .setCompacted(topic.isCompacted())
                 .setReadOnly(!topic.permission().mayWrite())
                 .setWriteOnly(!topic.permission().mayRead())
                 .build();

@@ -13,6 +13,7 @@ import java.util.OptionalInt;
  * @param changedMillis the modification time of the settings, see {@link SettingsTimestamp}; nonzero from feature level 9 on
  * @param reserve the topic's reserve; present only from feature level 16 on
  * @param sizeLimit the size limit of each queue; present only from feature level 21 on
+ * @param compaction the compaction settings that differ from the defaults; only from feature level 21 on
  */
 public record CreateTopic(
         long timestampMillis,
@@ -24,7 +25,8 @@ public record CreateTopic(
         long changedMillis,
         Optional<TopicReserve> reserve,
         MessagePolicy messagePolicy,
-        Optional<RetentionSizeLimit> sizeLimit)
+        Optional<RetentionSizeLimit> sizeLimit,
+        CompactionPolicy compaction)
         implements Command {
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
@@ -72,7 +74,7 @@ public record CreateTopic(
                 MessagePolicy.NONE);
     }
 
-    /** Creates the command for a topic without a size limit. */
+    /** Creates the command for a topic without a size limit or compaction. */
     public CreateTopic(
             long timestampMillis,
             String name,
@@ -93,7 +95,8 @@ public record CreateTopic(
                 changedMillis,
                 reserve,
                 messagePolicy,
-                Optional.empty());
+                Optional.empty(),
+                CompactionPolicy.NONE);
     }
 
     public CreateTopic {
@@ -119,6 +122,7 @@ public record CreateTopic(
                 && changedMillis == 0
                 && reserve.isEmpty()
                 && sizeLimit.isEmpty()
+                && compaction.equals(CompactionPolicy.NONE)
                 && messagePolicy.equals(MessagePolicy.NONE);
         byte[] settings = plain ? new byte[0] : settings().encode();
         ByteBuffer payload = CommandCodec.allocate(
@@ -138,6 +142,7 @@ public record CreateTopic(
                         changedMillis)
                 .withReserve(reserve)
                 .withSizeLimit(sizeLimit)
+                .withCompaction(compaction)
                 .withMessagePolicy(messagePolicy);
     }
 
@@ -163,7 +168,8 @@ public record CreateTopic(
                             said.changedMillis(),
                             said.reserve(),
                             said.messagePolicy(),
-                            said.sizeLimit());
+                            said.sizeLimit(),
+                            said.compaction());
                 });
     }
 }

@@ -19,6 +19,11 @@ public record RetentionSizeLimit(long bytes, long graceUntilMillis, long previou
         return new RetentionSizeLimit(bytes, 0, 0);
     }
 
+    /** Returns a limit as responses show it. */
+    public static long zeroIfUnlimited(long bytes) {
+        return bytes == UNLIMITED ? 0 : bytes;
+    }
+
     public long bytesAt(long millis) {
         return millis < graceUntilMillis ? previousBytes : bytes;
     }

@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  *  4  permission (1), {@link TopicPermission}
  *  5  queue count (4)
  *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
- *  7  modification time of 1, 2, 4, 10 to 12 or 14 (8), {@link SettingsTimestamp}; from feature level 9 on
+ *  7  modification time of 1, 2, 4, 10 to 12, 14 or 15 (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
  *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
@@ -28,6 +28,8 @@ import java.util.OptionalInt;
  * 13  whether the topic is pinned to this broker group (1); from feature level 19 on
  * 14  size limit of each queue (8), end of its grace period (8) and the previous limit (8), {@link RetentionSizeLimit};
  *     from feature level 21 on
+ * 15  cleanup policy (1), delete retention (8), minimum and maximum lag (8 each), dirty ratio (8) and the ends of two grace
+ *     periods (8 each), {@link CompactionPolicy}; from feature level 21 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
@@ -44,7 +46,8 @@ public record TopicSettings(
         Optional<TopicReserve> reserve,
         MessagePolicy messagePolicy,
         Optional<Boolean> pinned,
-        Optional<RetentionSizeLimit> sizeLimit) {
+        Optional<RetentionSizeLimit> sizeLimit,
+        CompactionPolicy compaction) {
 
     /** Pins a topic, and changes nothing else. */
     public static final TopicSettings PIN = new TopicSettings(
@@ -70,12 +73,14 @@ public record TopicSettings(
     private static final byte DEDUP_WINDOW_TAG = 12;
     private static final byte PINNED_TAG = 13;
     private static final byte SIZE_LIMIT_TAG = 14;
-    private static final int ENCODED_BYTES_MAX = 160;
+    private static final byte COMPACTION_TAG = 15;
+    private static final int ENCODED_BYTES_MAX = 256;
 
     /**
-     * Orders settings by modification time. On a tie, the longer retention wins. The reserve, the message policy and
-     * the size limit are compared last, so that the order of settings without them is the same as in older versions. A
-     * size limit wins over none, because a broker group at a lower feature level copies the time but not the limit.
+     * Orders settings by modification time. On a tie, the longer retention wins. The reserve, the message policy, the
+     * size limit and the compaction policy are compared last, so that the order of settings without them is the same as in
+     * older versions. A size limit or a compaction policy wins over the default, because a broker group at a lower feature
+     * level copies the time but not these settings.
      */
     private static final Comparator<TopicSettings> BY_CHANGE_TIME = Comparator.comparingLong(
                     TopicSettings::changedMillis)
@@ -85,6 +90,7 @@ public record TopicSettings(
                             .withReserve(Optional.empty())
                             .withMessagePolicy(MessagePolicy.NONE)
                             .withSizeLimit(Optional.empty())
+                            .withCompaction(CompactionPolicy.NONE)
                             .encode(),
                     Arrays::compare)
             .thenComparingLong(settings -> settings.reserveBytesOr(0))
@@ -92,7 +98,9 @@ public record TopicSettings(
             .thenComparingLong(settings -> settings.sizeLimit
                     .filter(limit -> !limit.equals(RetentionSizeLimit.NONE))
                     .map(RetentionSizeLimit::bytes)
-                    .orElse(0L));
+                    .orElse(0L))
+            .thenComparing(settings -> !settings.compaction.withoutDefaults().equals(CompactionPolicy.NONE))
+            .thenComparing(settings -> settings.compaction.withoutDefaults().encode(), Arrays::compare);
 
     /** Creates settings without a grace period, so that even a shortened retention applies immediately. */
     public TopicSettings(
@@ -116,7 +124,8 @@ public record TopicSettings(
                 Optional.empty(),
                 MessagePolicy.NONE,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                CompactionPolicy.NONE);
     }
 
     /** Creates settings without a modification time. */
@@ -141,65 +150,71 @@ public record TopicSettings(
                 && reserve.isEmpty()
                 && pinned.isEmpty()
                 && sizeLimit.isEmpty()
+                && compaction.equals(CompactionPolicy.NONE)
                 && messagePolicy.equals(MessagePolicy.NONE)
                 && retentionGracePeriod.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
-        return copyWith(millis, retentionGracePeriod, reserve, messagePolicy, pinned, sizeLimit);
+        return copyWith(retention, millis, retentionGracePeriod, reserve, messagePolicy, pinned, sizeLimit, compaction);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings withRetentionGracePeriod(RetentionGracePeriod old) {
-        return copyWith(changedMillis, old, reserve, messagePolicy, pinned, sizeLimit);
+        return copyWith(retention, changedMillis, old, reserve, messagePolicy, pinned, sizeLimit, compaction);
     }
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
-        return copyWith(changedMillis, retentionGracePeriod, other, messagePolicy, pinned, sizeLimit);
+        return copyWith(
+                retention, changedMillis, retentionGracePeriod, other, messagePolicy, pinned, sizeLimit, compaction);
     }
 
     public TopicSettings withMessagePolicy(MessagePolicy policy) {
-        return copyWith(changedMillis, retentionGracePeriod, reserve, policy, pinned, sizeLimit);
+        return copyWith(retention, changedMillis, retentionGracePeriod, reserve, policy, pinned, sizeLimit, compaction);
     }
 
     public TopicSettings withPinned(Optional<Boolean> other) {
-        return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, other, sizeLimit);
+        return copyWith(
+                retention, changedMillis, retentionGracePeriod, reserve, messagePolicy, other, sizeLimit, compaction);
     }
 
     /** Returns these settings with another size limit. An empty value leaves the topic's limit unchanged. */
     public TopicSettings withSizeLimit(Optional<RetentionSizeLimit> other) {
-        return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, pinned, other);
+        return copyWith(
+                retention, changedMillis, retentionGracePeriod, reserve, messagePolicy, pinned, other, compaction);
+    }
+
+    public TopicSettings withCompaction(CompactionPolicy policy) {
+        return copyWith(
+                retention, changedMillis, retentionGracePeriod, reserve, messagePolicy, pinned, sizeLimit, policy);
     }
 
     public TopicSettings withRetention(Duration period) {
-        return new TopicSettings(
-                whenFull,
+        return copyWith(
                 Optional.of(period),
-                type,
-                permission,
-                queueCount,
-                fifoQueueCount,
                 changedMillis,
-                restorableUntilMillis,
                 retentionGracePeriod,
                 reserve,
                 messagePolicy,
                 pinned,
-                sizeLimit);
+                sizeLimit,
+                compaction);
     }
 
     private TopicSettings copyWith(
+            Optional<Duration> newRetention,
             long newChangedMillis,
             RetentionGracePeriod newGrace,
             Optional<TopicReserve> newReserve,
             MessagePolicy newPolicy,
             Optional<Boolean> newPinned,
-            Optional<RetentionSizeLimit> newSizeLimit) {
+            Optional<RetentionSizeLimit> newSizeLimit,
+            CompactionPolicy newCompaction) {
         return new TopicSettings(
                 whenFull,
-                retention,
+                newRetention,
                 type,
                 permission,
                 queueCount,
@@ -210,7 +225,8 @@ public record TopicSettings(
                 newReserve,
                 newPolicy,
                 newPinned,
-                newSizeLimit);
+                newSizeLimit,
+                newCompaction);
     }
 
     /** Returns the size of the reserve, or the given size if these settings do not specify one. */
@@ -220,7 +236,7 @@ public record TopicSettings(
 
     /**
      * Returns whether these settings include the retention, the size limit, the permission, the full-log policy, the
-     * reserve or the message policy. Those are synchronized between the broker groups that host the topic.
+     * reserve, the message policy or the compaction policy. Those are synchronized between the broker groups that host the topic.
      */
     public boolean hasClusterWideSettings() {
         return whenFull.isPresent()
@@ -228,13 +244,14 @@ public record TopicSettings(
                 || permission.isPresent()
                 || reserve.isPresent()
                 || sizeLimit.isPresent()
+                || !compaction.equals(CompactionPolicy.NONE)
                 || !messagePolicy.equals(MessagePolicy.NONE);
     }
 
     /**
      * Returns whether these settings win over the given ones when broker groups synchronize a topic's settings. Both
      * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve,
-     * message policy and size limit.
+     * message policy, size limit and compaction policy.
      */
     public boolean isNewerThan(TopicSettings other) {
         return BY_CHANGE_TIME.compare(this, other) > 0;
@@ -273,6 +290,9 @@ public record TopicSettings(
                 .putLong(value.bytes())
                 .putLong(value.graceUntilMillis())
                 .putLong(value.previousBytes()));
+        if (!compaction.equals(CompactionPolicy.NONE)) {
+            addAttribute(bytes, COMPACTION_TAG, CompactionPolicy.ENCODED_BYTES).put(compaction.encode());
+        }
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -301,6 +321,7 @@ public record TopicSettings(
         Optional<Duration> dedupWindow = Optional.empty();
         Optional<Boolean> pinned = Optional.empty();
         Optional<RetentionSizeLimit> sizeLimit = Optional.empty();
+        CompactionPolicy compaction = CompactionPolicy.NONE;
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
@@ -332,6 +353,8 @@ public record TopicSettings(
                 pinned = Optional.of(source.get() != 0);
             } else if (id == SIZE_LIMIT_TAG && length == 24) {
                 sizeLimit = Optional.of(new RetentionSizeLimit(source.getLong(), source.getLong(), source.getLong()));
+            } else if (id == COMPACTION_TAG && length == CompactionPolicy.ENCODED_BYTES) {
+                compaction = CompactionPolicy.decode(source);
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }
@@ -349,6 +372,7 @@ public record TopicSettings(
                 reserve,
                 new MessagePolicy(ttl, dedupWindow),
                 pinned,
-                sizeLimit);
+                sizeLimit,
+                compaction);
     }
 }

@@ -203,7 +203,7 @@ public enum Feature {
     /** Restores and forced recoveries are stored and remove Kafka members, and Kafka commits store their epoch. */
     RESTORE_POINTS(21, "consumers keep running through restores and forced recoveries"),
     /** Each queue has a stored start offset, and retained messages move from the log to history files before a trim. */
-    HISTORY_FILES(21, "retention per topic, truncation and history files");
+    HISTORY_FILES(21, "retention per topic, truncation, compaction and history files");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

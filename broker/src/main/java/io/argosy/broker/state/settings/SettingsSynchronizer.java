@@ -1,6 +1,7 @@
 package io.argosy.broker.state.settings;
 
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -87,7 +88,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
             // The longest finite retention stands in for forever, which wins the tie once both groups support it.
             settings = (topic.retainsForever() ? topic.withRetention(TopicLimits.RETENTION_MAX) : topic)
                     .clusterWideSettings()
-                    .withSizeLimit(Optional.empty());
+                    .withSizeLimit(Optional.empty())
+                    .withCompaction(CompactionPolicy.NONE);
         }
         return settings.withReserve(sharedLevel < Feature.RESERVES.level() ? Optional.empty() : settings.reserve())
                 .withMessagePolicy(

@@ -23,6 +23,9 @@ public sealed interface TopicCommandOutcome {
     record ReserveTooLarge(long reserveBytes, String namespace, long limitBytes, long bytesReservedByOtherTopics)
             implements TopicCommandOutcome {}
 
+    /** Nothing changed, because the resulting settings cannot be combined. */
+    record Conflict(String reason) implements TopicCommandOutcome {}
+
     /** The settings command was applied, and {@code topic} has the resulting settings. */
     record Altered(TopicView topic) implements TopicCommandOutcome {}
 

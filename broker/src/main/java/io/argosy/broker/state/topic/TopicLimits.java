@@ -1,5 +1,6 @@
 package io.argosy.broker.state.topic;
 
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.TopicType;
@@ -8,6 +9,7 @@ import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.TopicRetention;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The valid ranges of a topic's settings, for both the configuration and the admin API. */
 public final class TopicLimits {
@@ -72,6 +74,47 @@ public final class TopicLimits {
         return isOutside(policy.dedupWindow(), DEDUP_WINDOW_MIN, DEDUP_WINDOW_MAX)
                 ? Optional.of("the deduplication window must be 1m to 24h")
                 : Optional.empty();
+    }
+
+    /** Validates the range of each compaction setting, and returns an error message or empty. */
+    public static Optional<String> validate(CompactionPolicy compaction) {
+        if (Stream.of(compaction.givenDeleteRetentionMillis(), compaction.givenMinLagMillis())
+                .anyMatch(millis -> millis.orElse(0L) < 0)) {
+            return Optional.of("the delete retention and the minimum compaction lag must not be negative");
+        }
+        if (compaction.maxLagMillis() < 1) {
+            return Optional.of("the maximum compaction lag must be 1ms or more");
+        }
+        return compaction.dirtyRatio() >= 0 && compaction.dirtyRatio() <= 1
+                ? Optional.empty()
+                : Optional.of("the minimum dirty ratio must be 0 to 1, not " + compaction.dirtyRatio());
+    }
+
+    /**
+     * Returns why a topic cannot have these settings together, or empty if it can. Replicas check it again when they
+     * apply a command, so changing a rule needs a new feature level.
+     */
+    public static Optional<String> compactionConflict(
+            String name, TopicType type, MessagePolicy policy, CompactionPolicy compaction) {
+        long minLagMillis = compaction.givenMinLagMillis().orElse(0L);
+        if (compaction.maxLagMillis() < minLagMillis) {
+            return Optional.of("the maximum compaction lag (" + compaction.maxLagMillis()
+                    + "ms) must not be below the minimum compaction lag (" + minLagMillis + "ms)");
+        }
+        if (!compaction.cleanup().compacts()) {
+            return Optional.empty();
+        }
+        if (ResourceNames.isInternalTopic(name)) {
+            return Optional.of("a dead-letter or retry topic cannot be compacted, because failed messages with the same"
+                    + " key would replace each other; use its retention to limit how long messages are kept");
+        }
+        if (type == TopicType.PRIORITY) {
+            return Optional.of("a priority topic cannot be compacted, because the priority chooses a message's queue,"
+                    + " and compaction needs all messages of a key in one queue; use the type normal or fifo");
+        }
+        return policy.ttl()
+                .map(ttl -> "a compacted topic cannot have a time to live, because the newest message of a key would"
+                        + " expire; use the cleanup policy compact,delete with a retention instead");
     }
 
     private static boolean isOutside(Optional<Duration> time, Duration min, Duration max) {

@@ -3,6 +3,7 @@ package io.argosy.broker.state.topic;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -295,7 +296,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         queuesAddedListeners.add(listener);
     }
 
-    /** Registers a listener that gets a topic on the applier thread, just before its retention period is set. */
+    /** Registers a listener that gets a topic on the applier thread, just before its retention or cleanup policy is set. */
     public void beforeRetentionChange(Consumer<TopicView> listener) {
         retentionListeners.add(listener);
     }
@@ -407,7 +408,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                         command.reserve().map(TopicReserve::bytes).orElse(0L),
                         command.messagePolicy().withoutDefaults(),
                         /* pinned= */ false,
-                        command.sizeLimit().orElse(RetentionSizeLimit.NONE)),
+                        command.sizeLimit().orElse(RetentionSizeLimit.NONE),
+                        command.compaction().withoutDefaults()),
                 command.reserve());
     }
 
@@ -428,7 +430,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.reserveBytesOr(0),
                 settings.messagePolicy().withoutDefaults(),
                 /* pinned= */ false,
-                settings.sizeLimit().orElse(RetentionSizeLimit.NONE));
+                settings.sizeLimit().orElse(RetentionSizeLimit.NONE),
+                settings.compaction().withoutDefaults());
         TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
             extendListeners.forEach(listener ->
@@ -442,9 +445,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (existing != null) {
             return new TopicCommandOutcome.Exists(existing);
         }
-        Optional<TopicCommandOutcome> tooLarge = reserve.flatMap(wanted -> validateReserveBytes(topic.name(), wanted));
-        if (tooLarge.isPresent()) {
-            return tooLarge.get();
+        Optional<TopicCommandOutcome> rejection =
+                rejectionOf(topic.name(), topic.type(), topic.messagePolicy(), topic.compaction(), reserve);
+        if (rejection.isPresent()) {
+            return rejection.get();
         }
         if (lifecycle.current() == BrokerGroupStage.GONE || !tryFreeQueueCapacity(topic.queueCount())) {
             return new TopicCommandOutcome.TooManyQueues();
@@ -456,6 +460,17 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             settingsChangeCount.incrementAndGet();
         }
         return new TopicCommandOutcome.Created(topic);
+    }
+
+    private Optional<TopicCommandOutcome> rejectionOf(
+            String name,
+            TopicType type,
+            MessagePolicy policy,
+            CompactionPolicy compaction,
+            Optional<TopicReserve> reserve) {
+        return TopicLimits.compactionConflict(name, type, policy, compaction)
+                .<TopicCommandOutcome>map(TopicCommandOutcome.Conflict::new)
+                .or(() -> reserve.flatMap(wanted -> validateReserveBytes(name, wanted)));
     }
 
     private void addCreatedTopic(TopicView topic) {
@@ -489,10 +504,15 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (command.copiedFromOtherBrokerGroup() && !settings.isNewerThan(before.clusterWideSettings())) {
             return new TopicCommandOutcome.Altered(before);
         }
-        Optional<TopicCommandOutcome> tooLarge =
-                settings.reserve().flatMap(wanted -> validateReserveBytes(before.name(), wanted));
-        if (tooLarge.isPresent()) {
-            return tooLarge.get();
+        TopicType type = settings.type().orElse(before.type());
+        MessagePolicy policy = before.messagePolicy().mergedWith(settings.messagePolicy());
+        CompactionPolicy compaction = before.compaction()
+                .mergedWith(
+                        settings.compaction(), settings.retentionGracePeriod().untilMillis());
+        Optional<TopicCommandOutcome> rejection =
+                rejectionOf(before.name(), type, policy, compaction, settings.reserve());
+        if (rejection.isPresent()) {
+            return rejection.get();
         }
         long changedMillis = before.changedMillis();
         if (command.copiedFromOtherBrokerGroup()) {
@@ -505,7 +525,6 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (!tryFreeQueueCapacity(more)) {
             return new TopicCommandOutcome.TooManyQueues();
         }
-        TopicType type = settings.type().orElse(before.type());
         int groupQueues = more > 0 && before.fifoQueueCount() == 0 ? before.queueCount() : before.fifoQueueCount();
         TopicView after = new TopicView(
                 before.name(),
@@ -520,15 +539,17 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 before.retentionGracePeriodAfter(settings, entryTimeMillis),
                 0,
                 settings.reserveBytesOr(before.reserveBytes()),
-                before.messagePolicy().mergedWith(settings.messagePolicy()),
+                policy,
                 settings.pinned().orElse(before.pinned()),
-                before.sizeLimitAfter(settings, entryTimeMillis));
+                before.sizeLimitAfter(settings, entryTimeMillis),
+                compaction);
         if (more > 0) {
             totalQueueCount += more;
             // Let components such as the queue index prepare for the new queues before readers see them.
             queuesAddedListeners.forEach(listener -> listener.accept(after));
         }
-        if (settings.retention().isPresent()) {
+        if (settings.retention().isPresent()
+                || settings.compaction().givenCleanup().isPresent()) {
             retentionListeners.forEach(listener -> listener.accept(before));
         }
         put(after);
@@ -544,6 +565,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return before.queueCount() != after.queueCount()
                 || before.type() != after.type()
                 || before.pinned() != after.pinned()
+                || before.isCompacted() != after.isCompacted()
                 || before.permission() != after.permission();
     }
 
@@ -701,7 +723,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::withoutLimits),
                 topic.messagePolicy(),
                 topic.pinned() ? Optional.of(true) : Optional.empty(),
-                Optional.of(topic.sizeLimit()).filter(limit -> !limit.equals(RetentionSizeLimit.NONE)));
+                Optional.of(topic.sizeLimit()).filter(limit -> !limit.equals(RetentionSizeLimit.NONE)),
+                topic.compaction());
     }
 
     private static TopicView decode(int topicId, byte[] value) {
@@ -729,6 +752,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L),
                 settings.map(TopicSettings::messagePolicy).orElse(MessagePolicy.NONE),
                 settings.flatMap(TopicSettings::pinned).orElse(false),
-                settings.flatMap(TopicSettings::sizeLimit).orElse(RetentionSizeLimit.NONE));
+                settings.flatMap(TopicSettings::sizeLimit).orElse(RetentionSizeLimit.NONE),
+                settings.map(TopicSettings::compaction).orElse(CompactionPolicy.NONE));
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.topic;
 
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
@@ -45,7 +46,8 @@ public record TopicView(
         long reserveBytes,
         MessagePolicy messagePolicy,
         boolean pinned,
-        RetentionSizeLimit sizeLimit) {
+        RetentionSizeLimit sizeLimit,
+        CompactionPolicy compaction) {
 
     /** Returns the time to live of a new message that has none of its own; 0 if such a message does not expire. */
     public long defaultTtlMillis() {
@@ -69,6 +71,7 @@ public record TopicView(
                         changedMillis)
                 .withReserve(Optional.of(TopicReserve.withoutLimits(reserveBytes)))
                 .withMessagePolicy(messagePolicy.asReplacement())
+                .withCompaction(compaction.asReplacement())
                 .withSizeLimit(Optional.of(RetentionSizeLimit.of(sizeLimit.bytes())));
     }
 
@@ -77,8 +80,34 @@ public record TopicView(
         return whenFull == FullLogPolicy.REFUSE && !isDeleted();
     }
 
-    /** Returns the retention at that time. After it is shortened, the old one applies for a grace period. */
+    /** Returns whether the cleanup policy includes compaction, so that each new message needs a key. */
+    public boolean isCompacted() {
+        return compaction.cleanup().compacts();
+    }
+
+    /** Returns whether compaction may remove messages at that time. After it is turned on, it waits for a grace period. */
+    public boolean compactsAt(long millis) {
+        return isCompacted() && millis >= compaction.compactsFromMillis();
+    }
+
+    private boolean appliesRetentionAt(long millis) {
+        return compaction.cleanup().deletes() && millis >= compaction.deletesFromMillis();
+    }
+
+    /** Returns whether a lack of space deletes none of the topic's messages, even if they have been read. */
+    public boolean keepsAllWhenFull() {
+        return retainsForever() || isCompacted();
+    }
+
+    /**
+     * Returns the retention at that time, which is forever if the cleanup policy is only compaction. After the retention
+     * is shortened, the old one applies for a grace period.
+     */
     public Duration retentionAt(long millis) {
+        return appliesRetentionAt(millis) ? retentionSettingAt(millis) : TopicLimits.RETENTION_FOREVER;
+    }
+
+    private Duration retentionSettingAt(long millis) {
         return millis < retentionGracePeriod.untilMillis() ? retentionGracePeriod.retention() : retention;
     }
 
@@ -92,12 +121,12 @@ public record TopicView(
      * the limit is lowered, the old one applies for a grace period.
      */
     public long retentionBytesAt(long millis) {
-        return sizeLimit.bytesAt(millis);
+        return appliesRetentionAt(millis) ? sizeLimit.bytesAt(millis) : RetentionSizeLimit.UNLIMITED;
     }
 
     /** Returns the configured size limit of each queue as responses show it, which is 0 if there is none. */
     public long retentionBytesOrZero() {
-        return sizeLimit.bytes() == RetentionSizeLimit.UNLIMITED ? 0 : sizeLimit.bytes();
+        return RetentionSizeLimit.zeroIfUnlimited(sizeLimit.bytes());
     }
 
     /** Returns the size limit after the change. */
@@ -111,7 +140,7 @@ public record TopicView(
     /** Returns the grace period in which the previous, longer retention still applies after the change. */
     RetentionGracePeriod retentionGracePeriodAfter(TopicSettings change, long entryTimeMillis) {
         Duration wanted = change.retention().orElse(retention);
-        Duration counts = retentionAt(entryTimeMillis);
+        Duration counts = retentionSettingAt(entryTimeMillis);
         long untilMillis = change.retentionGracePeriod().untilMillis();
         if (change.retention().isEmpty() || (untilMillis != 0 && wanted.equals(retention))) {
             return retentionGracePeriod; // A retried command must not prolong the grace period.
@@ -137,7 +166,7 @@ public record TopicView(
 
     /** Returns a copy with other values for the settings that decide how much space the topic takes. */
     public TopicView withStorageSettings(int newQueueCount, FullLogPolicy newWhenFull, long newReserveBytes) {
-        return withStorageSettings(newQueueCount, newWhenFull, newReserveBytes, retention, sizeLimit);
+        return withStorageSettings(newQueueCount, newWhenFull, newReserveBytes, retention, sizeLimit, compaction);
     }
 
     /** Returns a copy with the storage settings that the change specifies. It starts no grace period. */
@@ -147,12 +176,19 @@ public record TopicView(
                 change.whenFull().orElse(whenFull),
                 change.reserveBytesOr(reserveBytes),
                 change.retention().orElse(retention),
-                change.sizeLimit().orElse(sizeLimit));
+                change.sizeLimit().orElse(sizeLimit),
+                compaction.mergedWith(change.compaction(), 0));
     }
 
     /** Returns a copy with another retention. It starts no grace period. */
     public TopicView withRetention(Duration newRetention) {
-        return withStorageSettings(queueCount, whenFull, reserveBytes, newRetention, sizeLimit);
+        return withStorageSettings(queueCount, whenFull, reserveBytes, newRetention, sizeLimit, compaction);
+    }
+
+    /** Returns a copy with the compaction settings that the change specifies. It starts no grace period. */
+    public TopicView withCompaction(CompactionPolicy change) {
+        return withStorageSettings(
+                queueCount, whenFull, reserveBytes, retention, sizeLimit, compaction.mergedWith(change, 0));
     }
 
     private TopicView withStorageSettings(
@@ -160,7 +196,8 @@ public record TopicView(
             FullLogPolicy newWhenFull,
             long newReserveBytes,
             Duration newRetention,
-            RetentionSizeLimit newSizeLimit) {
+            RetentionSizeLimit newSizeLimit,
+            CompactionPolicy newCompaction) {
         return new TopicView(
                 name,
                 topicId,
@@ -176,7 +213,8 @@ public record TopicView(
                 newReserveBytes,
                 messagePolicy,
                 pinned,
-                newSizeLimit);
+                newSizeLimit,
+                newCompaction);
     }
 
     TopicView asSoftDeletedUntil(long millis) {
@@ -203,7 +241,8 @@ public record TopicView(
                 reserveBytes,
                 messagePolicy,
                 pinned,
-                sizeLimit);
+                sizeLimit,
+                compaction);
     }
 
     public boolean hasQueue(int queueId) {

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
@@ -41,6 +42,7 @@ abstract class SpaceFixture {
         boolean refuses;
         boolean forever;
         boolean deleted;
+        CompactionPolicy compaction = CompactionPolicy.NONE;
 
         Topic(String name, long readBytes, long unreadBytes) {
             this.name = name;
@@ -69,7 +71,8 @@ abstract class SpaceFixture {
                     reserveBytes,
                     MessagePolicy.NONE,
                     /* pinned= */ false,
-                    RetentionSizeLimit.NONE);
+                    RetentionSizeLimit.NONE,
+                    compaction);
         }
 
         TopicBacklog backlog() {

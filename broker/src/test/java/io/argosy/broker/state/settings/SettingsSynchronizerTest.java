@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -164,6 +166,22 @@ class SettingsSynchronizerTest {
                         .topic()
                         .retentionBytesAt(RetentionGracePeriod.forAnHour(NOW).untilMillis()))
                 .isEqualTo(500);
+    }
+
+    @Test
+    void compactionReachesABrokerGroupOnceItSupportsItAndWaitsThere() {
+        otherGroup.level = Feature.HISTORY_FILES.level() - 1;
+        TopicSettings change = retentionSettings(Optional.empty(), Optional.empty())
+                .withCompaction(CompactionPolicy.of(CleanupPolicy.COMPACT, 5, 6, 7, 0.25));
+        firstGroup.apply(new ConfigureTopic(NOW, "t", change.withChangeTime(NOW)));
+        syncBothWays();
+        assertThat(otherGroup.topic().compaction()).isEqualTo(CompactionPolicy.NONE);
+
+        otherGroup.level++;
+        syncBothWays();
+        assertThat(otherGroup.topic().compaction().asReplacement()).isEqualTo(change.compaction());
+        assertThat(firstGroup.topic().compactsAt(NOW)).isTrue();
+        assertThat(otherGroup.topic().compactsAt(NOW)).isFalse();
     }
 
     @Test

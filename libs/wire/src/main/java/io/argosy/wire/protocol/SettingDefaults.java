@@ -11,6 +11,15 @@ public final class SettingDefaults {
     /** How long a message ID that the application chose is deduplicated. */
     public static final Duration DEDUP_WINDOW = Duration.ofMinutes(10);
 
+    /** How long a tombstone of a compacted topic stays readable. */
+    public static final Duration DELETE_RETENTION = Duration.ofDays(1);
+
+    /** The maximum compaction lag that means no limit. */
+    public static final long COMPACTION_LAG_UNLIMITED = Long.MAX_VALUE;
+
+    /** The uncompacted part of a compacted topic that starts a pass. */
+    public static final double DIRTY_RATIO = 0.5;
+
     /** The default and highest priority factor: every receive takes the most urgent messages. */
     public static final int PRIORITY_FACTOR_STRICT = 100;
 

@@ -107,6 +107,9 @@ public final class RouteEncoder {
         }
         Resource told = withoutNamespace(topic, namespace);
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
+        if (caller == GrpcClientType.ARGOSY && placements.stream().anyMatch(TopicQueues::compacted)) {
+            CompactedRouteFlag.set(response);
+        }
         // A Java client needs a queue on each of its brokers. Repeating the whole list changes neither the broker group
         // that a message group is hashed to, nor the share of the messages that a broker group gets.
         boolean repeats = placements.stream()
@@ -240,7 +243,7 @@ public final class RouteEncoder {
      * Returns the topic's queues per broker group, as this type of client should see them. If the client cannot
      * tolerate an unavailable broker group, that group's queues are omitted, unless no queues would remain. FIFO queues
      * are never omitted: clients map a message to a queue by the number of queues, so omitting some would let a message
-     * overtake earlier messages in the unavailable group.
+     * overtake earlier messages in the unavailable group. The same applies to the keys of a compacted topic.
      */
     public List<TopicQueues> queuesPerBrokerGroup(String topic, GrpcClientType caller) {
         List<TopicQueues> placements = makeDrainingGroupsReadOnly(queuesPerBrokerGroup(topic));
@@ -248,8 +251,7 @@ public final class RouteEncoder {
             return placements;
         }
         List<TopicQueues> answering = placements.stream()
-                .filter(place -> place.acceptTypes().contains(MessageType.FIFO)
-                        || place.group().available())
+                .filter(place -> place.hasFixedQueues() || place.group().available())
                 .toList();
         return answering.isEmpty() ? placements : answering;
     }

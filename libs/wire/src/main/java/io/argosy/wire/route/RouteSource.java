@@ -205,9 +205,18 @@ public interface RouteSource {
         }
     }
 
-    record TopicQueues(BrokerGroup group, int queueCount, List<MessageType> acceptTypes, Permission permission) {
+    record TopicQueues(
+            BrokerGroup group,
+            int queueCount,
+            List<MessageType> acceptTypes,
+            Permission permission,
+            boolean compacted) {
         public TopicQueues {
             acceptTypes = List.copyOf(acceptTypes);
+        }
+
+        public TopicQueues(BrokerGroup group, int queueCount, List<MessageType> acceptTypes, Permission permission) {
+            this(group, queueCount, acceptTypes, permission, false);
         }
 
         public TopicQueues(BrokerGroup group, int queueCount, List<MessageType> acceptTypes) {
@@ -219,6 +228,11 @@ public interface RouteSource {
             return acceptTypes.equals(List.of(MessageType.FIFO));
         }
 
+        /** Returns whether each message group or key must always reach the same queue. */
+        public boolean hasFixedQueues() {
+            return compacted || acceptTypes.contains(MessageType.FIFO);
+        }
+
         /** Returns whether these queues can accept new messages in place of a broker group being drained. */
         public boolean canReplaceDrainingGroupForSends() {
             return !group.draining && canRedirectSends() && group.available();
@@ -226,11 +240,10 @@ public interface RouteSource {
 
         /**
          * Returns whether these queues are writable, and new messages for them could be sent to another broker group
-         * instead. That is never true for a FIFO topic, whose messages must keep their order.
+         * instead. That is never true for a FIFO or compacted topic.
          */
         public boolean canRedirectSends() {
-            return (permission == Permission.READ_WRITE || permission == Permission.WRITE)
-                    && !acceptTypes.contains(MessageType.FIFO);
+            return (permission == Permission.READ_WRITE || permission == Permission.WRITE) && !hasFixedQueues();
         }
 
         /** Converts the topic metadata that a broker of the group registered with a name server. */
@@ -243,7 +256,8 @@ public interface RouteSource {
                             // A newer broker may report message types that this version does not know.
                             .filter(Objects::nonNull)
                             .toList(),
-                    permission(!route.getWriteOnly(), !route.getReadOnly()));
+                    permission(!route.getWriteOnly(), !route.getReadOnly()),
+                    route.getCompacted());
         }
 
         public static Permission permission(boolean mayRead, boolean mayWrite) {

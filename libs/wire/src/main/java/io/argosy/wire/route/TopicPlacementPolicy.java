@@ -1,5 +1,7 @@
 package io.argosy.wire.route;
 
+import io.argosy.proto.v1.CleanupPolicy;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.wire.name.ShellQuoting;
@@ -17,11 +19,21 @@ import java.util.stream.IntStream;
  * so the hash function must never change.
  */
 public final class TopicPlacementPolicy {
+    public static final String COMPACTED_SINGLE_BROKER_GROUP_REASON =
+            "must be hosted on one broker group, because all messages of a key must reach the same queue";
+
     private TopicPlacementPolicy() {}
+
+    public static boolean isCompacted(CompactionSettings settings) {
+        return settings.getCleanupPolicy() == CleanupPolicy.CLEANUP_POLICY_COMPACT
+                || settings.getCleanupPolicy() == CleanupPolicy.CLEANUP_POLICY_COMPACT_DELETE;
+    }
 
     /** Returns whether the topic must not be created in another broker group, even while its own is down. */
     public static boolean isImmovable(TopicRoute topic) {
-        return topic.getPinned() || topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE);
+        return topic.getPinned()
+                || topic.getCompacted()
+                || topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE);
     }
 
     /** Explains why a pinned topic cannot get queues in another broker group, and how to change that. */

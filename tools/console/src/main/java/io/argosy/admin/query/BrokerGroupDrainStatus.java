@@ -92,6 +92,7 @@ public record BrokerGroupDrainStatus(
             Left.Builder about = Left.newBuilder().setTopic(topic.getName());
             if (!elsewhere.contains(topic.getName())
                     && !items.contains(about.setKind(Left.Kind.FIFO_TOPIC).build())
+                    && !items.contains(about.setKind(Left.Kind.COMPACTED_TOPIC).build())
                     && !items.contains(about.setKind(Left.Kind.PINNED_TOPIC).build())) {
                 items.add(about.setKind(Left.Kind.ONLY_PLACE).build());
             }
@@ -240,6 +241,10 @@ public record BrokerGroupDrainStatus(
             case FIFO_TOPIC ->
                 topic + " is a FIFO topic and cannot move to another broker group. Delete the topic once it has"
                         + " been consumed. Alternatively, keep the broker group and move it to other machines:"
+                        + " argosy raft replace";
+            case COMPACTED_TOPIC ->
+                topic + " is compacted and cannot move to another broker group. Copy its messages to a new topic, and"
+                        + " delete it. Alternatively, keep the broker group and move it to other machines:"
                         + " argosy raft replace";
             case PINNED_TOPIC -> TopicPlacementPolicy.pinnedTopicText(left.getTopic());
             case ONLY_PLACE ->
