@@ -175,7 +175,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                                         queues.locate(found.topicId(), queueId, offset, 1),
                                         Integer.MAX_VALUE)
                                 .join()) {
-                            if (!message.isLost()) {
+                            if (!message.isLost() && message.offset() == offset) {
                                 messages.add(toMessage(
                                         message.bytes(), queueId, message.offset(), message.timestampMillis()));
                             }

@@ -122,7 +122,8 @@ final class ReplayedStore implements ReplayTarget {
     private void deleteUnlistedHistoryFiles() throws IOException {
         HistoryManifest manifest = state.history().manifest();
         state.localHistory()
-                .deleteDroppedFiles(new HistoryManifest(manifest.movedIndex(), Long.MAX_VALUE, manifest.files()));
+                .deleteDroppedFiles(new HistoryManifest(
+                        manifest.movedIndex(), Long.MAX_VALUE, manifest.files(), manifest.compactions()));
     }
 
     private static ReplayedStore open(Location location, DiskReplicaStore store) throws IOException {

@@ -101,9 +101,9 @@ record SalvageLoss(List<LostEntries> lostEntries, List<HistoryFile> lostFiles, L
         List<String> parts = new ArrayList<>();
         for (LostEntries range : entries) {
             long from = index.firstOffsetFromLogIndex(
-                    topicId, queueId, Math.max(range.getFirstIndex(), index.movedIndex() + 1));
+                    topicId, queueId, Math.max(range.getFirstIndex(), index.movedIndex(topicId) + 1));
             long end = index.firstOffsetFromLogIndex(
-                    topicId, queueId, Math.max(range.getLastIndex(), index.movedIndex()) + 1);
+                    topicId, queueId, Math.max(range.getLastIndex(), index.movedIndex(topicId)) + 1);
             appendOffsetRangeText(parts, from, Math.min(end, savedFrom));
             appendOffsetRangeText(parts, Math.max(from, savedEnd), end);
         }

@@ -6,6 +6,7 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.MessageRowCursor;
+import io.argosy.broker.state.queue.OutdatedRangeException;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.LogEntry;
@@ -138,16 +139,28 @@ public final class BatchLoader {
          * Returns the batch of the range at the list position, which must increase with each call. Fails as
          * {@link MessageLog} does.
          *
-         * @return empty if the read must end before this range. For the first range, that means it needs a disk thread
+         * @return empty if the read must end before this range. For the first range, the caller must locate it again on a disk thread
          */
         Optional<MessageEntry> entryAt(int position) {
             ConsecutiveMessageRange range = ranges.get(position);
             Function<LogEntry, MessageEntry> view = stored -> MessageEntry.of(stored, range.firstOrdinal());
-            Optional<MessageEntry> cached = log.cachedEntry(range.logIndex()).map(view);
+            // The log entry of a copied range can hold messages that compaction has removed.
+            Optional<MessageEntry> cached = copies.isCopied(range)
+                    ? Optional.empty()
+                    : log.cachedEntry(range.logIndex()).map(view);
             if (cached.isPresent() || !mayUseDisk) {
                 return cached;
             }
             neededDisk = true;
+            try {
+                return readFromDisk(position, view);
+            } catch (OutdatedRangeException e) {
+                return Optional.empty();
+            }
+        }
+
+        private Optional<MessageEntry> readFromDisk(int position, Function<LogEntry, MessageEntry> view) {
+            ConsecutiveMessageRange range = ranges.get(position);
             try {
                 if (position > 0 && copies.isCopied(range) && !copies.fitsIntoOneRead(range)) {
                     return Optional.empty();

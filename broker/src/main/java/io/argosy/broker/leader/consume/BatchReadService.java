@@ -124,7 +124,7 @@ public final class BatchReadService implements BatchReader {
                     + Math.min(RANGES_PER_READ_MAX - RANGES_PER_READ_MIN, bytesMax / session.averageRangeBytes);
             try {
                 var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
-                if (ranges.isEmpty() || ranges.get(0).baseOffset() > offset) {
+                if (ranges.isEmpty() || bounds().minOffset() > offset) {
                     return offsetOutOfRangeResult(bounds()); // The messages were trimmed meanwhile.
                 }
                 return load(ranges, Math.min(bytesMax, READ_BYTES_MAX), sink, bounds);

@@ -4,6 +4,7 @@ import io.argosy.broker.leader.leases.LeasedBatch;
 import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.StoredMessages;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +34,8 @@ final class LeasedMessageLoader {
     private long bytes;
     private int messageCount;
     private boolean memoryExhausted;
+    private int gapQueueId;
+    private List<OffsetInterval> gaps = List.of();
 
     /** @param batchBytesMax the size limit of a consumer that accepts whole batches; 0 for other consumers */
     LeasedMessageLoader(
@@ -52,6 +55,15 @@ final class LeasedMessageLoader {
     /** Returns the loaded messages of the offset range at index {@code slice} in the {@link LeasedBatch}. */
     List<StoredMessages> messages(int slice) {
         return slice < loadedMessages.size() ? loadedMessages.get(slice) : List.of();
+    }
+
+    /** Returns the next gaps of {@link #gapQueueId}, if loading stopped because compaction has removed a leased message. */
+    List<OffsetInterval> gaps() {
+        return gaps;
+    }
+
+    int gapQueueId() {
+        return gapQueueId;
     }
 
     Stream<StoredMessages> allMessages() {
@@ -112,6 +124,9 @@ final class LeasedMessageLoader {
 
     /** Adds the messages that belong to the range and fit, and returns whether loading may continue. */
     private boolean add(LeasedRange slice, List<? extends StoredMessages> messages) {
+        if (findGaps(slice, messages)) {
+            return false;
+        }
         List<StoredMessages> own = new ArrayList<>(messages);
         own.removeIf(stored -> stored.offset() + stored.count() > slice.firstOffset() + slice.count());
         List<StoredMessages> together = batchablePrefix(own, messageCount == 0);
@@ -129,6 +144,19 @@ final class LeasedMessageLoader {
         messageCount = countNow;
         loadedMessages.add(together);
         return together.size() == own.size() && (together.isEmpty() || !isOversized(together.get(0)));
+    }
+
+    private boolean findGaps(LeasedRange slice, List<? extends StoredMessages> messages) {
+        long expected = slice.firstOffset();
+        for (StoredMessages stored : messages) {
+            if (stored.offset() > expected && expected < slice.firstOffset() + slice.count()) {
+                gapQueueId = slice.queue().key.queueId();
+                gaps = queueMessages.gaps(topicId, gapQueueId, expected);
+                break;
+            }
+            expected = stored.offset() + stored.count();
+        }
+        return !gaps.isEmpty();
     }
 
     private static boolean isOversized(StoredMessages message) {

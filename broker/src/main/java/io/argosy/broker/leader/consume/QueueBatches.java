@@ -30,6 +30,11 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
         List<ConsecutiveMessageRange> locate(QueueIndex index) {
             int messagesMax = (int) Math.min(Integer.MAX_VALUE, maxOffset - offset);
             var ranges = index.locate(topicId, queueId, offset, messagesMax, RANGES_MAX, bytesMax);
+            // Clients skip the gaps of compaction, and must not skip messages that were deleted meanwhile.
+            if (index.minOffset(topicId, queueId) > offset) {
+                return List.of();
+            }
+            ranges.removeIf(range -> range.baseOffset() >= maxOffset);
             // The last batch would be read only to be discarded.
             return (!beginsResponse || ranges.size() > 1) && batchBytesMin(ranges) > bytesMax
                     ? ranges.subList(0, ranges.size() - 1)
@@ -41,8 +46,8 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
             List<FetchedRecordBatch> batches = new ArrayList<>();
             int size = 0;
             long end = offset;
-            // The client would skip a gap, which follows a partly converted range or is left by a concurrent trim.
-            for (int i = 0; i < ranges.size() && ranges.get(i).baseOffset() == end; i++) {
+            // The client would skip the rest of a partly converted range.
+            for (int i = 0; i < ranges.size() && (i == 0 || ranges.get(i - 1).endOffset() == end); i++) {
                 Optional<MessageEntry> entry = read.entryAt(i);
                 if (entry.isEmpty()) {
                     if (i == 0) {

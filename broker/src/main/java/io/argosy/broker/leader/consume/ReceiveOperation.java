@@ -597,6 +597,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 opened.subscription.leases.dropBelow(queueId, min);
             }
         }
+        if (loading.isPresent() && !loading.get().gaps().isEmpty()) {
+            lost = true;
+            opened.subscription.leases.skipGaps(
+                    loading.get().gapQueueId(), loading.get().gaps());
+        }
         if (!answered && !completion.isCancelled()) {
             if (loading.filter(LeasedMessageLoader::memoryExhausted).isPresent()) {
                 finished = false;
@@ -611,7 +616,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 return;
             }
             if (lost || skipped) {
-                // Retention deleted the selected messages, or they are for another consumer group. Look for others.
+                // The selected messages were deleted or compacted, or they are for another consumer group. Look for
+                // others.
                 finished = false;
                 onSubscriptionReady(opened);
                 return;

@@ -139,8 +139,7 @@ final class RecordOffsetLookup {
             var ranges = index.locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
             for (ConsecutiveMessageRange range : ranges) {
                 if (range.maxRecordTimeMillis() >= wantedMillis) {
-                    return Optional.of(
-                            firstMessageOf(range, wantsHighest ? range.maxRecordTimeMillis() : wantedMillis));
+                    return firstMessageOf(range, wantsHighest ? range.maxRecordTimeMillis() : wantedMillis);
                 }
                 if (highest == null || range.maxRecordTimeMillis() > highest.maxRecordTimeMillis()) {
                     highest = range;
@@ -150,27 +149,31 @@ final class RecordOffsetLookup {
             if (!ranges.isEmpty() && offset < endOffset) {
                 return Optional.empty();
             }
-            return Optional.of(
-                    wantsHighest && highest != null && highest.maxRecordTimeMillis() >= 0
-                            ? firstMessageOf(highest, highest.maxRecordTimeMillis())
-                            : OffsetResult.NONE);
+            return wantsHighest && highest != null && highest.maxRecordTimeMillis() >= 0
+                    ? firstMessageOf(highest, highest.maxRecordTimeMillis())
+                    : Optional.of(OffsetResult.NONE);
         }
 
-        /** Returns the range's first message that reaches the time; for a lost batch, its first offset. */
-        private OffsetResult firstMessageOf(ConsecutiveMessageRange range, long timeMillis) {
+        /** Returns the range's first message that reaches the time; for a lost batch, its first offset. Empty if the search must restart. */
+        private Optional<OffsetResult> firstMessageOf(ConsecutiveMessageRange range, long timeMillis) {
             if (range.isRecordBatch() && range.count() > 1) {
                 MessageEntry entry = batches.read(topicId, queueId, List.of(range), 1)
                         .entryAt(0)
-                        .orElseThrow();
+                        .orElse(null);
+                if (entry == null) {
+                    search = null; // The range was compacted meanwhile.
+                    return Optional.empty();
+                }
                 RecordCursor records =
                         entry.recordBatch().map(RecordBatch::cursor).orElse(null);
                 while (records != null && records.next()) {
                     if (records.timestampMillis() >= timeMillis) {
-                        return OffsetResult.of(range.baseOffset() + records.index(), records.timestampMillis());
+                        return Optional.of(
+                                OffsetResult.of(range.baseOffset() + records.index(), records.timestampMillis()));
                     }
                 }
             }
-            return OffsetResult.of(range.baseOffset(), range.maxRecordTimeMillis());
+            return Optional.of(OffsetResult.of(range.baseOffset(), range.maxRecordTimeMillis()));
         }
     }
 }

@@ -262,7 +262,7 @@ public final class DeadLetterMover {
             return;
         }
         if (messages.isEmpty() || messages.get(0).offset() != move.offset) {
-            leases.loop().execute(() -> onMessageDeleted(move));
+            leases.loop().execute(() -> onMessageDeleted(move, !messages.isEmpty()));
             return;
         }
         if (!move.mode.isRedrive() && !messages.get(0).isVisibleTo(move.queue.group())) {
@@ -330,11 +330,15 @@ public final class DeadLetterMover {
                         : CONCURRENT_CHANGE_ERROR_TEXT);
     }
 
-    /** Abandons a move, because retention has already deleted the message. */
-    private void onMessageDeleted(MoveRequest move) {
+    /** Abandons a move, because retention or compaction has already deleted the message. */
+    private void onMessageDeleted(MoveRequest move, boolean laterMessageExists) {
         int queueId = move.queue.queueId();
-        updateLeases(
-                move, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId)));
+        updateLeases(move, held -> {
+            held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId));
+            if (laterMessageExists) {
+                held.skip(queueId, move.offset);
+            }
+        });
         finish(move, CONCURRENT_CHANGE_ERROR_TEXT);
     }
 

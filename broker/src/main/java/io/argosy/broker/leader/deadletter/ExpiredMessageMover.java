@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -154,8 +155,15 @@ public final class ExpiredMessageMover {
             int rangeIndex = 0;
             Lease lease = leases.get(0).lease();
             DeadLetterSplicer splicer = splicer(lease);
+            long expected = Math.max(firstOffset, context.queueMessages().minOffset(queue.topicId(), queue.queueId()));
             for (StoredMessage message : messages) {
                 long offset = message.offset();
+                // Compaction has removed the messages in between.
+                LongStream.range(
+                                expected,
+                                Math.min(offset, leases.get(leases.size() - 1).end()))
+                        .forEach(lostOffsets::add);
+                expected = Math.max(expected, offset + 1);
                 while (rangeIndex < leases.size() && leases.get(rangeIndex).end() <= offset) {
                     rangeIndex++;
                 }

@@ -4,9 +4,9 @@ import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
+import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -20,9 +20,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,10 +66,32 @@ public final class HistoryJob {
      * @param selected all retained messages of the retired files, or of the entries up to {@code movedIndex} that are not moved
      *     yet, by topic, queue and offset
      */
-    public CompletableFuture<Void> run(List<SelectedRange> selected, long movedIndex, List<HistoryFile> retired) {
+    public CompletableFuture<?> run(List<SelectedRange> selected, long movedIndex, List<HistoryFile> retired) {
+        return run(new FileSequence(selected, Set.of(), List::of), movedIndex, retired, Optional.empty());
+    }
+
+    /** Runs a job that filters the rows of one topic and records its progress. Returns the IDs of the new files. */
+    CompletableFuture<List<Long>> compact(
+            List<SelectedRange> selected,
+            List<HistoryFile> retired,
+            CompactionProgress progress,
+            Function<JobRow, List<JobRow>> filter) {
+        // With files of its own, the topic's next pass does not rewrite other topics.
+        return run(
+                new FileSequence(selected, Set.of(progress.topicId()), filter),
+                state.queues().movedIndex(),
+                retired,
+                Optional.of(progress));
+    }
+
+    PayloadSorter sorterOf(List<SelectedRange> ranges) {
+        return new PayloadSorter(ranges, state.queues(), messageLog, directory);
+    }
+
+    private CompletableFuture<List<Long>> run(
+            FileSequence files, long movedIndex, List<HistoryFile> retired, Optional<CompactionProgress> compaction) {
         long trimIndex = state.queues().trimIndex();
         long previousMovedIndex = state.queues().movedIndex();
-        var files = new FileSequence(selected);
         return steps.runAfter(0, files::writeAll)
                 .whenComplete((names, failure) -> files.close())
                 .thenCompose(names -> new QuorumWait(steps, directory, names).await())
@@ -77,10 +101,11 @@ public final class HistoryJob {
                                 trimIndex,
                                 previousMovedIndex,
                                 movedIndex,
-                                files.names.stream().map(HistoryFileName::id).toList(),
-                                retired.stream().map(HistoryFile::id).toList()),
+                                files.ids(),
+                                retired.stream().map(HistoryFile::id).toList(),
+                                compaction),
                         Boolean.class))
-                .thenAccept(committed -> {
+                .thenApply(committed -> {
                     if (!committed) {
                         throw new JobSteps.InterruptedJobException("the state has changed during the job");
                     }
@@ -96,6 +121,7 @@ public final class HistoryJob {
                                 retired.size(),
                                 movedIndex);
                     }
+                    return files.ids();
                 });
     }
 
@@ -104,17 +130,16 @@ public final class HistoryJob {
 
         final List<HistoryFileName> names = new ArrayList<>();
         private final Set<Integer> topicsWithOwnFiles = new HashSet<>();
-        private final List<SelectedRange> ranges;
+
         private final PayloadSorter payloads;
         private final DecompressionBuffer decompressed = new DecompressionBuffer();
-        private int position;
-
-        /** The payload at {@link #position}, if it did not fit into the previous file. */
-        private @Nullable MessagePayload heldPayload;
+        private final JobRows rows;
 
         private HistoryDirectory.@Nullable Draft draft;
 
-        FileSequence(List<SelectedRange> selected) {
+        FileSequence(
+                List<SelectedRange> selected, Set<Integer> separateTopicIds, Function<JobRow, List<JobRow>> filter) {
+            topicsWithOwnFiles.addAll(separateTopicIds);
             Map<Integer, Long> bytesByTopic = new HashMap<>();
             selected.forEach(each -> bytesByTopic.merge(each.topic().topicId(), each.estimatedBytes(), Long::sum));
             bytesByTopic.forEach((topicId, bytes) -> {
@@ -122,10 +147,15 @@ public final class HistoryJob {
                     topicsWithOwnFiles.add(topicId);
                 }
             });
-            ranges = selected.stream()
+            List<SelectedRange> ranges = selected.stream()
                     .sorted(Comparator.comparing(this::hasOwnFiles))
                     .toList();
-            payloads = new PayloadSorter(ranges, state.queues(), messageLog, directory);
+            payloads = sorterOf(ranges);
+            rows = new JobRows(ranges, payloads, filter);
+        }
+
+        List<Long> ids() {
+            return names.stream().map(HistoryFileName::id).toList();
         }
 
         private boolean hasOwnFiles(SelectedRange range) {
@@ -137,12 +167,13 @@ public final class HistoryJob {
                 payloads.readRun();
                 return steps.runAfter(0, this::writeAll);
             }
-            if (position == ranges.size()) {
+            JobRow first = rows.peek();
+            if (first == null) {
                 return CompletableFuture.completedFuture(names);
             }
             HistoryDirectory.Draft file = directory.newDraft();
             draft = file;
-            return steps.propose(write(file), HistoryFileName.class)
+            return steps.propose(write(file, first.selected().topic().topicId()), HistoryFileName.class)
                     .thenCompose(name -> steps.runAfter(0, () -> {
                         file.publish(name);
                         file.close();
@@ -152,20 +183,19 @@ public final class HistoryJob {
                     }));
         }
 
-        private AddHistoryFile write(HistoryDirectory.Draft file) throws IOException {
+        private AddHistoryFile write(HistoryDirectory.Draft file, int firstTopicId) throws IOException {
             var writer = new HistoryFileWriter(file);
-            int firstTopicId = ranges.get(position).topic().topicId();
-            for (; position < ranges.size(); position++) {
-                SelectedRange next = ranges.get(position);
-                MessagePayload payload = heldPayload == null ? payloads.payloadAt(position) : heldPayload;
-                boolean fits =
-                        writer.hasRoomFor(payload) && (next.topic().topicId() == firstTopicId || !hasOwnFiles(next));
-                heldPayload = fits ? null : payload;
-                if (!fits) {
+            for (JobRow row = rows.peek(); row != null; row = rows.peek()) {
+                SelectedRange next = row.selected();
+                if (!writer.hasRoomFor(row.payload())
+                        || (next.topic().topicId() != firstTopicId && hasOwnFiles(next))) {
                     break;
                 }
-                writer.add(next.topic().topicId(), next.queueId(), next.range(), payload);
-                MessageHashes.forEach(MessageEntry.of(payload), decompressed, writer::addSearchHash);
+                writer.add(next.topic().topicId(), next.queueId(), next.range(), row.payload());
+                if (!row.isGap()) {
+                    MessageHashes.forEach(MessageEntry.of(row.payload()), decompressed, writer::addSearchHash);
+                }
+                rows.remove();
             }
             return writer.finish(clock.millis());
         }

@@ -24,6 +24,8 @@ public final class RangeSelector {
     /** Bounds a job's memory to about 40 MiB. */
     private static final int RANGES_MAX = 1 << 18;
 
+    private static final long[] NONE = {};
+
     /**
      * @param upToIndex the log index up to which the retained messages are moved once these are
      * @param omitsMessages whether a part of the input files is not selected
@@ -59,7 +61,9 @@ public final class RangeSelector {
         Map<Integer, long[]> offsets = new HashMap<>();
         for (TopicView topic : topics) {
             int topicId = topic.topicId();
-            long[] unmoved = Arrays.copyOf(known.getOrDefault(topicId, new long[0]), topic.queueCount());
+            // Compaction moves its topic between two jobs.
+            long[] unmoved = Arrays.copyOf(
+                    queues.hasGaps(topicId) ? NONE : known.getOrDefault(topicId, NONE), topic.queueCount());
             offsets.put(topicId, unmoved);
             TopicIndexScanner scanner = queues.scanner(topicId);
             for (int id = 0; id < topic.queueCount(); id++) {
@@ -70,7 +74,7 @@ public final class RangeSelector {
                     if (first != null && first.logIndex() > prefix.upToIndex) {
                         continue;
                     }
-                    unmoved[queueId] = first != null && first.logIndex() <= movedIndex
+                    unmoved[queueId] = first != null && first.logIndex() <= queues.movedIndex(topicId)
                             ? queues.history().endOffset(topicId, queueId) + 1
                             : 0;
                 }
@@ -88,6 +92,22 @@ public final class RangeSelector {
         long fitting = (long) ((prefix.upToIndex - movedIndex) * 0.9 / Math.max(prefix.fullness(), 1e-6));
         entriesPerJob =
                 prefix.upToIndex == wantedIndex ? Integer.MAX_VALUE : Math.max(1, Math.min(Integer.MAX_VALUE, fitting));
+        return new Selection(prefix.ranges, prefix.upToIndex, false);
+    }
+
+    /** Selects the oldest retained ranges of one topic, wherever they are stored, from the given offset of each queue on. */
+    Selection fromOffsets(TopicView topic, long[] offsets, long wantedIndex, long bytesMax) {
+        var prefix = new LogPrefix(wantedIndex, bytesMax);
+        int topicId = topic.topicId();
+        for (int id = 0; id < offsets.length; id++) {
+            int queueId = id;
+            queues.visitRanges(
+                    topicId,
+                    queueId,
+                    Math.max(offsets[queueId], queues.minOffset(topicId, queueId)),
+                    queues.maxOffset(topicId, queueId),
+                    range -> prefix.add(new SelectedRange(topic, queueId, range)));
+        }
         return new Selection(prefix.ranges, prefix.upToIndex, false);
     }
 

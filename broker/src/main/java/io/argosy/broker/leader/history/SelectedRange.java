@@ -13,6 +13,10 @@ public record SelectedRange(TopicView topic, int queueId, ConsecutiveMessageRang
         return range.hasSize() ? range.sizeBytes() : (long) UNKNOWN_MESSAGE_BYTES * range.count();
     }
 
+    SelectedRange with(ConsecutiveMessageRange other) {
+        return new SelectedRange(topic, queueId, other);
+    }
+
     boolean isInQueueOf(SelectedRange other) {
         return topic.topicId() == other.topic.topicId() && queueId == other.queueId;
     }

@@ -53,6 +53,9 @@ final class FifoDeliveryScheduler {
     private static final int BYTES_PER_MESSAGE_GROUP = 144;
 
     private static final int BYTES_PER_IN_FLIGHT_MESSAGE = 64;
+    /** Stands for the unknown message group of an offset that compaction has removed. Delivering one of them finds the gap. */
+    static final int REMOVED_HASH = Integer.MIN_VALUE;
+
     private static final long[] NO_OFFSETS = {};
 
     /** A range of offsets whose message groups must be looked up in the index. */
@@ -365,7 +368,8 @@ final class FifoDeliveryScheduler {
 
     /** While this is false, nothing may be delivered, because an in-flight message could block any group. */
     boolean areInFlightGroupsKnown() {
-        return offsetsWithUnknownMessageGroup.isEmpty();
+        PendingMessageGroup removed = groupsByHash.get(REMOVED_HASH);
+        return offsetsWithUnknownMessageGroup.isEmpty() && (removed == null || removed.inFlightCount == 0);
     }
 
     boolean hasReadyGroup() {

@@ -64,11 +64,12 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
         int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_BATCH_SIZE);
-        long end = queueMessages.visitMessageGroupHashes(
-                topicId, queueId, first, maxCount, (offset, hash) -> hashes.add(hash));
-        // Compute the first offset backward from the end, because retention may have deleted the first messages of the
-        // range in the meantime.
-        return new GroupHashes(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
+        queueMessages.visitMessageGroupHashes(topicId, queueId, first, maxCount, (offset, hash) -> {
+            while (hashes.size() < Math.min(maxCount, offset - first + 1)) {
+                hashes.add(first + hashes.size() == offset ? hash : FifoDeliveryScheduler.REMOVED_HASH);
+            }
+        });
+        return new GroupHashes(queueMessages.minOffset(topicId, queueId), first, hashes);
     }
 
     private final class QueueScan {
@@ -164,12 +165,13 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                     scannedOffset,
                     (int) Math.min(limit - scannedOffset, INDEX_BATCH_SIZE),
                     (offset, tagHash) -> {
-                        if (filter.mayMatch(tagHash)) {
+                        if (offset < limit && filter.mayMatch(tagHash)) {
                             add(offset);
                         }
                     });
-            scannedOffset =
-                    end > scannedOffset ? end : limit; // An empty result means that retention deleted the range.
+            scannedOffset = end > scannedOffset
+                    ? Math.min(end, limit)
+                    : limit; // An empty result means that retention deleted the range.
         }
 
         private void add(long offset) {
@@ -199,7 +201,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
             } else {
                 for (StoredMessage message : messages) {
                     if (message.offset() >= range.endOffset) {
-                        end = range.endOffset; // Retention deleted the range in the meantime.
+                        end = range.endOffset; // The rest of the range was deleted or compacted.
+                        scannedOffset = Math.max(scannedOffset, Math.min(limit, message.offset()));
                         break;
                     }
                     readBytes += message.bytes().remaining();

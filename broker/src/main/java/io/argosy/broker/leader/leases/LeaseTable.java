@@ -6,6 +6,7 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.LeaseRanges;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Collection;
 import java.util.HashMap;
@@ -48,6 +49,9 @@ public final class LeaseTable {
 
     /** A larger shift of the wall clock relative to the monotonic clock counts as a jump. */
     private static final long CLOCK_JUMP_MILLIS = 1_000;
+
+    /** Bounds the bitmap that one skipped interval adds to the replicated state. */
+    private static final int ACKED_OFFSETS_MAX = 1 << 20;
 
     /** Replicates each change of a consumer group's progress, such as a new lease or an acknowledgement. */
     interface ProgressJournal {
@@ -730,6 +734,7 @@ public final class LeaseTable {
         index.rangesWithin(queue, first, end).forEach(delivery -> {
             remove(delivery);
             apply(queue, new ProgressChange.Acked(delivery.offset, delivery.count()));
+            passLongGaps(queue);
         });
         listener.onQueueMayHaveMessages(queue);
     }
@@ -741,6 +746,47 @@ public final class LeaseTable {
             backoff.cancelProbe();
             find(queueId, offset).ifPresent(this::remove);
             ackOrSkip(queue, new ProgressChange.Acked(offset, 1));
+        }
+    }
+
+    /** Skips the offsets that compaction has removed, except those whose message a consumer is still processing. */
+    public void skipGaps(int queueId, List<OffsetInterval> gaps) {
+        QueueDeliveryState queue = queue(queueId);
+        backoff.cancelProbe();
+        for (OffsetInterval gap : gaps) {
+            long first = gap.from();
+            for (UnackedRange delivery : findAll(queue, gap.from(), gap.to())) {
+                skipUndelivered(queue, first, delivery.offset);
+                first = delivery.offset + 1;
+                if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
+                    remove(delivery);
+                    applyAndRecord(queue, new ProgressChange.Acked(delivery.offset, 1));
+                }
+            }
+            skipUndelivered(queue, first, gap.to());
+        }
+        listener.onQueueMayHaveMessages(queue);
+    }
+
+    /** Acknowledges offsets that no consumer holds. A long interval waits in {@link QueueDeliveryState#longGaps}. */
+    void skipUndelivered(QueueDeliveryState queue, long from, long to) {
+        long first = queue.progress.nextUnacked(from);
+        if (to - first > ACKED_OFFSETS_MAX) {
+            queue.addLongGap(first, to);
+            passLongGaps(queue);
+        } else if (first < to) {
+            applyAndRecord(queue, new ProgressChange.Acked(first, (int) (to - first)));
+        }
+    }
+
+    private void passLongGaps(QueueDeliveryState queue) {
+        Map.Entry<Long, Long> gap = queue.longGaps.firstEntry();
+        if (gap != null && gap.getKey() <= queue.progress.baseOffset()) {
+            queue.longGaps.remove(gap.getKey());
+            index.rangesWithin(
+                            queue, queue.progress.baseOffset(), Math.max(queue.progress.baseOffset(), gap.getValue()))
+                    .forEach(this::remove);
+            applyAndRecord(queue, new ProgressChange.Advanced(gap.getValue()));
         }
     }
 
@@ -867,6 +913,7 @@ public final class LeaseTable {
     void applyAndRecord(QueueDeliveryState queue, ProgressChange change) {
         apply(queue, change);
         journal.record(queue.key, change);
+        passLongGaps(queue);
     }
 
     private void apply(QueueDeliveryState queue, ProgressChange change) {

@@ -25,6 +25,12 @@ public final class QueueDeliveryState {
     final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
     /** The part of {@link #deliveries} in the state {@link UnackedRange.State#EXPIRED}. */
     final NavigableMap<Long, UnackedRange> expired = new TreeMap<>();
+    /**
+     * The end of each skipped interval that is too long for the bitmap of acknowledgements, by its first offset. Delivery passes it
+     * at once, and the progress when all earlier messages are acknowledged. A new leader finds it again.
+     */
+    final NavigableMap<Long, Long> longGaps = new TreeMap<>();
+
     /** The number of messages in {@link #expired}. */
     int expiredCount;
 
@@ -72,7 +78,10 @@ public final class QueueDeliveryState {
         this.fifoScheduler = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
                         progress.baseOffset(),
-                        offset -> progress.isAcked(offset) || isDeferredByFilters(offset) || isReservedExpired(offset),
+                        offset -> progress.isAcked(offset)
+                                || afterLongGap(offset) > offset
+                                || isDeferredByFilters(offset)
+                                || isReservedExpired(offset),
                         groupBytes))
                 : Optional.empty();
     }
@@ -81,6 +90,29 @@ public final class QueueDeliveryState {
     Optional<UnackedRange> firstDelivery(long from, long end) {
         Map.Entry<Long, UnackedRange> entry = from < end ? deliveries.ceilingEntry(from) : null;
         return entry == null || entry.getValue().offset >= end ? Optional.empty() : Optional.of(entry.getValue());
+    }
+
+    void addLongGap(long first, long end) {
+        long from = afterLongGap(first);
+        if (from < end) {
+            longGaps.subMap(from, end).values().removeIf(containedEnd -> containedEnd <= end);
+            longGaps.put(from, end);
+        }
+    }
+
+    /** Returns the offset, or the end of the {@linkplain #longGaps long gap} that holds it. */
+    long afterLongGap(long offset) {
+        Map.Entry<Long, Long> gap = longGaps.floorEntry(offset);
+        return gap == null || gap.getValue() <= offset ? offset : afterLongGap(gap.getValue());
+    }
+
+    /** Returns the lowest offset that is neither acknowledged, leased nor in a long gap. */
+    long nextOffset() {
+        long offset = progress.nextOffset();
+        while (afterLongGap(offset) > offset) {
+            offset = progress.nextUndelivered(afterLongGap(offset));
+        }
+        return offset;
     }
 
     boolean isReservedExpired(long offset) {
@@ -122,6 +154,6 @@ public final class QueueDeliveryState {
                 .map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
                 .orElseGet(() -> !redeliverable.isEmpty()
                         || !poisonMessageDetector.waitingSuspects.isEmpty()
-                        || progress.nextOffset() < endOffset);
+                        || nextOffset() < endOffset);
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.queue.QueueReader;
@@ -19,9 +20,14 @@ public interface QueueMessageSource extends QueueOffsetRanges {
 
     /**
      * Reads messages from the offset, or from {@link #minOffset} if that is higher, until the count or byte limit is
-     * reached. Returns at least one message if any exists.
+     * reached. Returns at least one message if any exists. Gaps are passed, and do not count.
      */
     CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
+
+    /** Returns the next gaps that compaction has left at or after the offset. It does a bounded amount of work. */
+    default List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
+        return List.of();
+    }
 
     /** Like {@link #read}, but may return whole batches. */
     default CompletableFuture<? extends List<? extends StoredMessages>> readBatches(
@@ -81,6 +87,11 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             public long visitMessageGroupHashes(
                     int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
                 return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
+            }
+
+            @Override
+            public List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
+                return index.gaps(topicId, queueId, offset);
             }
 
             @Override

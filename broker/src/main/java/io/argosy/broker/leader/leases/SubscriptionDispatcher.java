@@ -348,17 +348,17 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
         redeliver(queue, redelivery, offset -> true, request, batch);
-        while (queue.progress.nextOffset() < deliverableEndOffset(queue)) {
+        while (queue.nextOffset() < deliverableEndOffset(queue)) {
             int room = Math.min(request.messagesMax - batch.messageCount(), remainingUnackedCapacity(redelivery));
             if (room <= 0 || expiry.isQueueBlocked()) {
                 return;
             }
-            long first = queue.progress.nextOffset();
+            long first = queue.nextOffset();
             long limit = Math.min(deliverableEndOffset(queue), first + room);
             long end = queue.progress.endOfUndelivered(first, limit);
             leaseUnexpired(queue, first, end, offset -> true, request, batch);
         }
-        deliveryLimitedByMemory |= queue.progress.nextOffset() < queue.endOffset;
+        deliveryLimitedByMemory |= queue.nextOffset() < queue.endOffset;
     }
 
     /**
@@ -482,7 +482,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             LeaseRequest request,
             LeasedBatch batch) {
         dropMessagesSkippedByReset(queue);
-        groups.skipTo(queue.progress.nextUnacked(groups.scanEndOffset()));
+        groups.skipTo(queue.afterLongGap(queue.progress.nextUnacked(groups.scanEndOffset())));
         boolean further = groups.areInFlightGroupsKnown()
                 && leaseFromUnblockedMessageGroups(queue, groups, redelivery, request, batch);
         long limit = deliverableEndOffset(queue);
@@ -669,17 +669,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 leases.remove(delivery);
                 environment.onUnmatchedRedeliverySkipped(queue.key.queueId(), offset);
             } else {
-                skipRange(queue, first, offset);
+                leases.skipUndelivered(queue, first, offset);
                 first = offset + 1;
             }
         }
-        skipRange(queue, first, to);
-    }
-
-    private void skipRange(QueueDeliveryState queue, long first, long end) {
-        if (first < end) {
-            leases.applyAndRecord(queue, new ProgressChange.Acked(first, (int) (end - first)));
-        }
+        leases.skipUndelivered(queue, first, to);
     }
 
     private void grantLease(

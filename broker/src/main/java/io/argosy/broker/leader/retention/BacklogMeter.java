@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -41,6 +42,7 @@ final class BacklogMeter {
         MessagePosition oldest = null;
         long oldestUnreadLogIndex = TopicBacklog.NOTHING_UNREAD;
         long retainedBytes = 0;
+        long unmovedBytes = 0;
         long unreadBytes = 0;
         boolean sizesKnown = sizesOn;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
@@ -53,6 +55,13 @@ final class BacklogMeter {
             // The end is 0 if the topic was deleted permanently in the meantime.
             long endBytes = queues.cumulativeQueueBytes(topicId, queueId);
             retainedBytes += Math.max(0, endBytes - first.queueBytesBefore());
+            if (queues.hasGaps(topicId)) {
+                long movedBytes = queues.history()
+                        .lastExtent(topicId, queueId)
+                        .map(HistoryExtent::queueBytesAtEnd)
+                        .orElse(0L);
+                unmovedBytes += Math.max(0, endBytes - Math.max(movedBytes, first.queueBytesBefore()));
+            }
             sizesKnown &= first.hasSize();
             oldest = oldest == null || first.logIndex() < oldest.logIndex() ? first : oldest;
             if (unread != null) {
@@ -66,7 +75,10 @@ final class BacklogMeter {
         }
         HistoryUsage.TopicUsage moved = queues.historyUsage().of(topicId);
         long savedBytes = queues.savedMessages().bytesOf(topicId);
-        long logBytes = Math.max(sizesKnown ? 0 : savedBytes, retainedBytes - moved.retainedLogBytes());
+        // The retained part of an extent is an estimate, which a gap can make wrong by any amount.
+        long logBytes = queues.hasGaps(topicId)
+                ? unmovedBytes
+                : Math.max(sizesKnown ? 0 : savedBytes, retainedBytes - moved.retainedLogBytes());
         long physicalBytes = logBytes + moved.retainedBytes();
         // Moved messages can take more or less space than in the log. The unread ones are assumed to change like all.
         long physicalUnreadBytes = physicalBytes == retainedBytes || retainedBytes == 0

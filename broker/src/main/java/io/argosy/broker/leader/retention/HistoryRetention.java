@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.history.HistoryJob;
 import io.argosy.broker.leader.history.JobSteps;
 import io.argosy.broker.leader.history.RangeSelector;
@@ -23,7 +24,9 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -31,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces retention from feature level 21 on. Each check runs these steps in order, on one thread that may block on the disk:
- * raise start offsets, drop unneeded files, move the oldest entries, trim the log, and rewrite files. It keeps no progress of its
+ * raise start offsets, drop unneeded files, move the oldest entries, trim the log, rewrite files, and compact. It keeps no progress of its
  * own, so the next check or the next leader resumes from the replicated state.
  */
 final class HistoryRetention implements RetentionCheck.Handler {
@@ -48,6 +51,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private final JobSteps steps;
     private final RangeSelector selector;
     private final HistoryJob job;
+    private final Compactor compactor;
 
     /** The files that a rewrite would not shrink, by ID, with their retained bytes at that time. */
     private final Map<Long, Long> unshrinkableFiles = new HashMap<>();
@@ -63,6 +67,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
         this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
+        this.compactor = new Compactor(new Compactor.Dependencies(state, job, steps, dependencies.clock()));
     }
 
     /** Returns the bytes that this process has moved out of the log. Callable from any thread. */
@@ -76,10 +81,12 @@ final class HistoryRetention implements RetentionCheck.Handler {
             changed = false;
             return drop(state.history().manifest().filesIn(State.STAGED).iterator())
                     .thenCompose(done -> deleteMessages(check))
-                    .thenCompose(policy -> dropUnneededFiles().thenCompose(done -> move(check, policy)))
-                    .thenCompose(done -> releaseSavedMessages())
-                    .thenCompose(done -> trim(check))
-                    .thenCompose(done -> rewrite(check))
+                    .thenCompose(policy -> dropUnneededFiles()
+                            .thenCompose(done -> move(check, policy))
+                            .thenCompose(done -> releaseSavedMessages())
+                            .thenCompose(done -> trim(check))
+                            .thenCompose(done -> rewrite(check))
+                            .thenCompose(done -> compact(check, policy)))
                     .thenApply(done -> changed);
         });
     }
@@ -171,6 +178,12 @@ final class HistoryRetention implements RetentionCheck.Handler {
         // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up before more is
         // moved.
         long upToIndex = movedIndex > queues.trimIndex() ? 0 : Math.max(move.upToIndex(), queues.trimIndex());
+        // Compaction waits for the first job, which ends the rules of lower feature levels.
+        if (upToIndex == 0
+                && movedIndex == 0
+                && !compactableTopics(check, policy).isEmpty()) {
+            upToIndex = 1;
+        }
         if (upToIndex <= movedIndex) {
             return CompletableFuture.completedFuture(null);
         }
@@ -181,7 +194,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 .mapToLong(selected -> selected.range().logIndex() - 1)
                 .min()
                 .orElse(movedIndex);
-        CompletableFuture<Void> moved = lastMoveFailed && unneededIndex > movedIndex
+        CompletableFuture<?> moved = lastMoveFailed && unneededIndex > movedIndex
                 ? job.run(List.of(), unneededIndex, List.of())
                 : job.run(selection.ranges(), selection.upToIndex(), List.of());
         lastMoveFailed = true;
@@ -225,6 +238,39 @@ final class HistoryRetention implements RetentionCheck.Handler {
                                         "trimmed the log upToIndex={} usedPercent={}",
                                         upToIndex,
                                         Math.round(100 * check.usedRatio()))));
+    }
+
+    /** Returns the retained bytes by topic ID. */
+    private NavigableMap<Integer, Long> compactableTopics(RetentionCheck check, SpacePolicy policy) {
+        NavigableMap<Integer, Long> topics = new TreeMap<>();
+        for (TopicBacklog backlog : policy.backlogs()) {
+            TopicView topic = backlog.topic();
+            if (topic.compactsAt(check.nowMillis())
+                    && !topic.isDeleted()
+                    && backlog.oldestMessage().isPresent()
+                    && state.savedMessages().bytesOf(topic.topicId()) == 0) {
+                topics.put(topic.topicId(), backlog.retainedBytes());
+            }
+        }
+        return topics;
+    }
+
+    private CompletableFuture<Void> compact(RetentionCheck check, SpacePolicy policy) {
+        HistoryManifest manifest = state.history().manifest();
+        // A job needs space until its inputs are deleted, so it waits for those of the previous one.
+        if (manifest.movedIndex() == 0
+                || !manifest.filesIn(State.RETIRED).isEmpty()
+                || queues.isExpirySuspended(check.nowMillis())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return compactor
+                .runStep(
+                        compactableTopics(check, policy),
+                        check.appliedIndex(),
+                        check.usedRatio(),
+                        HistoryPlanner.jobBytes(check),
+                        check.isCurrent())
+                .thenAccept(ran -> changed |= ran);
     }
 
     private CompletableFuture<Void> rewrite(RetentionCheck check) {

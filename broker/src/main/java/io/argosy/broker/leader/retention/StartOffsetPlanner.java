@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -54,8 +55,7 @@ record StartOffsetPlanner(QueueIndex queues) {
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             long start = queues.minOffset(topicId, queueId);
             long firstUnread = backlog.firstUnreadOffsets().getOrDefault(queueId, Long.MAX_VALUE);
-            var rule =
-                    new Rule(sinceMillis, queues.cumulativeQueueBytes(topicId, queueId) - bytesMax, cut, firstUnread);
+            var rule = new Rule(sinceMillis, bytesBeyondLimit(topicId, queueId, bytesMax), cut, firstUnread);
             try {
                 if (queues.firstMessageAtOrAfter(topicId, queueId, 0)
                         .filter(first -> !rule.retains(first))
@@ -74,6 +74,23 @@ record StartOffsetPlanner(QueueIndex queues) {
             }
         }
         return offsets;
+    }
+
+    /** Returns the position in a queue up to which its size limit deletes. Messages that compaction has removed do not count. */
+    private long bytesBeyondLimit(int topicId, int queueId, long bytesMax) {
+        long beyond = queues.cumulativeQueueBytes(topicId, queueId) - bytesMax;
+        long movedBytes = beyond > 0 && queues.hasGaps(topicId)
+                ? queues.history()
+                        .lastExtent(topicId, queueId)
+                        .map(HistoryExtent::queueBytesAtEnd)
+                        .orElse(0L)
+                : 0;
+        return beyond >= movedBytes || beyond <= 0
+                ? beyond
+                : queues.history()
+                        .extentReaching(topicId, queueId, movedBytes - beyond)
+                        .map(extent -> extent.queueBytesBefore() - 1)
+                        .orElse(-1L);
     }
 
     /** Decides which messages of a queue are retained. A range is retained as a whole if its last message is. */

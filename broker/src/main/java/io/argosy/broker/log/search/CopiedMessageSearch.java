@@ -123,7 +123,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                             ? queues.locate(topicId, queueId, low, Integer.MAX_VALUE, 1).stream()
                                     .findFirst()
                             : queues.rangeBefore(topicId, queueId, high);
-            next.filter(range -> range.baseOffset() < high)
+            next.filter(range -> range.baseOffset() < high && range.endOffset() > low)
                     .ifPresent(range -> tasks.add(new Task(
                             new SearchPosition(range.logIndex(), range.firstOrdinal() + (upwards ? -1 : range.count())),
                             () -> {

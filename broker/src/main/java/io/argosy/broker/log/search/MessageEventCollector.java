@@ -230,6 +230,7 @@ final class MessageEventCollector {
     private boolean wasEnqueueRejected(int topicId, int queueId, long logIndex, int ordinal) {
         QueueIndex queues = messages.sources().queues();
         if (messages.sources().topics().topic(topicId).isEmpty()
+                || (queues.hasGaps(topicId) && logIndex <= queues.movedIndex(topicId))
                 || queues.offsetOf(topicId, queueId, logIndex, ordinal).isPresent()) {
             return false;
         }

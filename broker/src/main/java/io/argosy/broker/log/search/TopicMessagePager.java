@@ -115,9 +115,9 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange range, boolean newestFirst) {
         List<StoredMessage> messages =
                 new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
-                        .exceptionally(failure -> emptyIfMissing(failure, range))
+                        .exceptionally(failure -> emptyIfMissing(failure, topicId, range))
                         .join());
-        messages.removeIf(StoredMessage::isLost);
+        messages.removeIf(message -> message.isLost() || message.offset() >= range.endOffset());
         if (!newestFirst || messages.isEmpty()) {
             return messages;
         }
@@ -131,9 +131,9 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return messages;
     }
 
-    private List<StoredMessage> emptyIfMissing(Throwable failure, ConsecutiveMessageRange range) {
+    private List<StoredMessage> emptyIfMissing(Throwable failure, int topicId, ConsecutiveMessageRange range) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        if (cause instanceof CorruptEntryException corrupt && range.logIndex() <= queues.movedIndex()) {
+        if (cause instanceof CorruptEntryException corrupt && range.logIndex() <= queues.movedIndex(topicId)) {
             throw new NotCommittedException(String.valueOf(corrupt.getMessage()));
         }
         if (cause instanceof CorruptEntryException || cause instanceof TrimmedException) {

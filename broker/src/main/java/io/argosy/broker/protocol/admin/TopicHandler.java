@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import static io.argosy.broker.protocol.admin.DelayedMessageHandler.LOOKUPS_MAX;
 
+import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
@@ -519,6 +520,14 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     .forEach(reader -> response.addReaders(TopicProtoConverter.toProto(reader)));
             response.setAllReaders(response.getReadersCount() == readers.size()
                     && operator.isAllowed(Action.MANAGE, Resource.TOPIC, topic.name()));
+        }
+        if (topic.isCompacted()) {
+            QueueIndex queues = dependencies.state().queues();
+            response.setDirtyBytes(Compactor.dirtyBytes(queues, topic))
+                    .setLastCompactionMillis(queues.history()
+                            .manifest()
+                            .compactionOf(topic.topicId())
+                            .finishedMillis());
         }
         if (!request.getWithSpace()) {
             call.respond(response.build());

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.command;
 
+import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.records.RecordBatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +34,10 @@ public record PublishRecords(
     public PublishRecords(
             long timestampMillis, int topicId, int queueId, long userHash, long messageIdSeed, RecordBatch batch) {
         this(timestampMillis, topicId, queueId, userHash, messageIdSeed, batch, false);
+    }
+
+    public PublishRecords withBatch(RecordBatch other) {
+        return new PublishRecords(timestampMillis, topicId, queueId, userHash, messageIdSeed, other, restartsSequence);
     }
 
     /** Consumers can read producer IDs, so each user has its own. This hash tells the users apart; it is 0 without one. */

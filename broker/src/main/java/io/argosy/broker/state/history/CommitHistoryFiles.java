@@ -5,6 +5,7 @@ import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.CommandCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The command that makes staged files live, retires the files that they replace, and advances the moved index. It has no effect
@@ -16,8 +17,27 @@ public record CommitHistoryFiles(
         long expectedMovedIndex,
         long movedIndex,
         List<Long> stagedIds,
-        List<Long> retiredIds)
+        List<Long> retiredIds,
+        Optional<CompactionProgress> compaction)
         implements Command {
+
+    /** Creates the command of a job that compacts nothing. */
+    public CommitHistoryFiles(
+            long timestampMillis,
+            long expectedTrimIndex,
+            long expectedMovedIndex,
+            long movedIndex,
+            List<Long> stagedIds,
+            List<Long> retiredIds) {
+        this(
+                timestampMillis,
+                expectedTrimIndex,
+                expectedMovedIndex,
+                movedIndex,
+                stagedIds,
+                retiredIds,
+                Optional.empty());
+    }
 
     @Override
     public Kind kind() {
@@ -26,7 +46,11 @@ public record CommitHistoryFiles(
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer out = CommandCodec.allocate(this, 32 + 8 * (stagedIds.size() + retiredIds.size()))
+        ByteBuffer out = CommandCodec.allocate(
+                        this,
+                        32
+                                + 8 * (stagedIds.size() + retiredIds.size())
+                                + (compaction.isPresent() ? CompactionProgress.ENCODED_BYTES : 0))
                 .putLong(expectedTrimIndex)
                 .putLong(expectedMovedIndex)
                 .putLong(movedIndex);
@@ -34,6 +58,7 @@ public record CommitHistoryFiles(
             out.putInt(ids.size());
             ids.forEach(out::putLong);
         }
+        compaction.ifPresent(progress -> progress.writeTo(out));
         return out.flip();
     }
 
@@ -47,6 +72,7 @@ public record CommitHistoryFiles(
                         in.getLong(),
                         in.getLong(),
                         CommandCodec.getList(in, in::getLong),
-                        CommandCodec.getList(in, in::getLong)));
+                        CommandCodec.getList(in, in::getLong),
+                        in.hasRemaining() ? Optional.of(CompactionProgress.readFrom(in)) : Optional.empty()));
     }
 }

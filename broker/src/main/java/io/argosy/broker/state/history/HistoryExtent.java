@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  *
  * @param highestRecordMillis the highest record time of the queue up to the last message
  * @param queueBytesBefore the size in the log of all earlier messages of the queue
- * @param logBytes the size that the messages had in the log
+ * @param logBytes the size that the messages had in the log, including those that compaction has removed
  * @param fileBytes their share of the size of the file
  */
 public record HistoryExtent(
@@ -29,6 +29,11 @@ public record HistoryExtent(
         int pageChecksum) {
 
     static final int ENCODED_BYTES = 96;
+
+    /** Returns the size in the log of all messages of the queue below the end offset. */
+    public long queueBytesAtEnd() {
+        return queueBytesBefore + logBytes;
+    }
 
     /** Returns the fraction of the messages that lie below the offset. */
     public double fractionBelow(long offset) {

@@ -43,7 +43,7 @@ public final class HistoryFileWriter {
 
         long cumulativeBytesAtStart();
 
-        long sizeBytes();
+        long cumulativeBytesAtEnd();
 
         /** Encodes the range for a row of the queue index. */
         byte[] encodeForRow(boolean beginsRow);
@@ -146,7 +146,7 @@ public final class HistoryFileWriter {
                     last.timestampMillis(),
                     last.highestRecordTimeSoFarMillis(),
                     first.cumulativeBytesAtStart(),
-                    last.cumulativeBytesAtStart() + last.sizeBytes() - first.cumulativeBytesAtStart(),
+                    last.cumulativeBytesAtEnd() - first.cumulativeBytesAtStart(),
                     (int) ((page.dataBytes + page.bytes.remaining()) * withFilter),
                     draft.sizeBytes(),
                     page.bytes.remaining(),

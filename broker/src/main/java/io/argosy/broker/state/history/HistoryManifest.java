@@ -2,7 +2,9 @@ package io.argosy.broker.state.history;
 
 import io.argosy.broker.log.HistoryFileName;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -11,8 +13,23 @@ import java.util.stream.Stream;
  * @param movedIndex the log index up to which all retained messages are in live files; 0 until the first job
  * @param lastCommandIndex the log index of the last command that changed the manifest
  * @param files the files by ID
+ * @param compactions the topics that can have gaps, by ID
  */
-public record HistoryManifest(long movedIndex, long lastCommandIndex, NavigableMap<Long, HistoryFile> files) {
+public record HistoryManifest(
+        long movedIndex,
+        long lastCommandIndex,
+        NavigableMap<Long, HistoryFile> files,
+        Map<Integer, CompactionProgress> compactions) {
+
+    public CompactionProgress compactionOf(int topicId) {
+        return Objects.requireNonNullElseGet(compactions.get(topicId), () -> CompactionProgress.none(topicId));
+    }
+
+    /** Returns the log index up to which the topic's retained messages are in live files. */
+    public long movedIndexOf(int topicId) {
+        CompactionProgress progress = compactions.get(topicId);
+        return progress == null ? movedIndex : Math.max(movedIndex, progress.movedIndex());
+    }
 
     /** Returns the files in a state, by ascending ID. */
     public List<HistoryFile> filesIn(HistoryFile.State state) {

@@ -24,10 +24,11 @@ final class HistoryPage {
     }
 
     static void putRow(ByteBuffer out, int count, MessagePayload payload) {
-        out.putChar((char) count)
+        boolean isGap = payload.sizeBytes() == 0;
+        out.putChar((char) (isGap ? 0 : count))
                 .putChar((char) payload.firstOrdinal())
                 .putInt(payload.sizeBytes())
-                .putInt(LogEntry.crcOf(payload.bytes()));
+                .putInt(isGap ? count : LogEntry.crcOf(payload.bytes()));
     }
 
     int sizeBytes() {
@@ -42,8 +43,8 @@ final class HistoryPage {
         return bytes.getChar(4);
     }
 
-    int messageCount(int row) {
-        return bytes.getChar(HEADER_BYTES + row * ROW_BYTES);
+    int offsetCount(int row) {
+        return length(row) == 0 ? checksum(row) : bytes.getChar(HEADER_BYTES + row * ROW_BYTES);
     }
 
     int firstOrdinal(int row) {

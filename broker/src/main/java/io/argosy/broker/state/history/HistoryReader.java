@@ -89,28 +89,30 @@ public final class HistoryReader {
         int first = 0;
         int position = page.dataPosition();
         long offset = extent.firstOffset();
-        for (; offset + page.messageCount(first) <= fromOffset; first++) {
-            offset += page.messageCount(first);
+        for (; offset + page.offsetCount(first) <= fromOffset; first++) {
+            offset += page.offsetCount(first);
             position += page.length(first);
         }
         int end = first + 1;
         int length = page.length(first);
-        long endOffset = offset + page.messageCount(first);
+        long endOffset = offset + page.offsetCount(first);
         for (; end < page.rowCount() && endOffset < toOffset && length + page.length(end) <= bytesMax; end++) {
             length += page.length(end);
-            endOffset += page.messageCount(end);
+            endOffset += page.offsetCount(end);
         }
         ByteBuffer data = directory.read(located.file().name(), position, length);
         List<MessageRow> rows = new ArrayList<>(end - first);
         for (int row = first, at = 0; row < end; at += page.length(row++)) {
-            ByteBuffer bytes = verified(located.file(), data.slice(at, page.length(row)), page.checksum(row));
+            ByteBuffer bytes = data.slice(at, page.length(row));
             rows.add(new MessageRow(
                     extent.topicId(),
                     extent.queueId(),
                     offset,
-                    offset + page.messageCount(row),
-                    new MessagePayload(bytes, page.firstOrdinal(row))));
-            offset += page.messageCount(row);
+                    offset + page.offsetCount(row),
+                    new MessagePayload(
+                            bytes.hasRemaining() ? verified(located.file(), bytes, page.checksum(row)) : bytes,
+                            page.firstOrdinal(row))));
+            offset += page.offsetCount(row);
         }
         return rows;
     }

@@ -12,6 +12,7 @@ import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -30,13 +32,15 @@ public final class HistoryTable implements CommandApplier {
     private static final byte[] MANIFEST_KEY = {'m'};
     private static final char FILE_PREFIX = 'f';
     private static final char COMMAND_PREFIX = 'a';
+    private static final char COMPACTION_PREFIX = 'c';
 
     /** An extent and the file that holds it. */
     public record Located(HistoryFile file, HistoryExtent extent) {}
 
     private final StateStore store;
     private final LongSupplier trimIndex;
-    private final Predicate<HistoryExtent> isRetained;
+    private final IntPredicate topicExists;
+    private final StartOffsets startOffsets;
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.HISTORY);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile HistoryManifest visible;
@@ -44,11 +48,11 @@ public final class HistoryTable implements CommandApplier {
     /** The applier thread's view, which includes the command that is not written yet. */
     private HistoryManifest applied;
 
-    /** @param isRetained tests whether an extent has a message at or above its queue's start offset */
-    public HistoryTable(StateStore store, LongSupplier trimIndex, Predicate<HistoryExtent> isRetained) {
+    public HistoryTable(StateStore store, LongSupplier trimIndex, IntPredicate topicExists, StartOffsets startOffsets) {
         this.store = store;
         this.trimIndex = trimIndex;
-        this.isRetained = isRetained;
+        this.topicExists = topicExists;
+        this.startOffsets = startOffsets;
         applied = load(store);
         visible = applied;
     }
@@ -60,8 +64,15 @@ public final class HistoryTable implements CommandApplier {
             files.put(file.id(), file);
             return true;
         });
+        Map<Integer, CompactionProgress> compactions = new HashMap<>();
+        store.scan(Family.HISTORY, key(COMPACTION_PREFIX, 0), key(COMPACTION_PREFIX, Long.MAX_VALUE), (key, value) -> {
+            CompactionProgress progress = CompactionProgress.readFrom(ByteBuffer.wrap(value));
+            compactions.put(progress.topicId(), progress);
+            return true;
+        });
         ByteBuffer row = ByteBuffer.wrap(store.get(Family.HISTORY, MANIFEST_KEY).orElseGet(() -> new byte[16]));
-        return new HistoryManifest(row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files));
+        return new HistoryManifest(
+                row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files), Map.copyOf(compactions));
     }
 
     /** Does not block. */
@@ -86,11 +97,29 @@ public final class HistoryTable implements CommandApplier {
         return findFirst(topicId, queueId, offset, store::scan);
     }
 
+    /** Returns the queue's last live extent. */
+    public Optional<HistoryExtent> lastExtent(int topicId, int queueId) {
+        return findFirst(topicId, queueId, 0, store::scanBackwards).map(Located::extent);
+    }
+
+    /** Returns the oldest of a queue's newest extents whose size in the files reaches a limit; empty if all are smaller. */
+    public Optional<HistoryExtent> extentReaching(int topicId, int queueId, long bytes) {
+        List<HistoryExtent> found = new ArrayList<>(1);
+        long[] left = {bytes};
+        store.scanBackwards(
+                Family.HISTORY,
+                extentKey(topicId, queueId, 0, 0),
+                extentKey(topicId, queueId + 1, 0, 0),
+                liveExtents(visible, located -> {
+                    left[0] -= located.extent.fileBytes();
+                    return left[0] > 0 || !found.add(located.extent);
+                }));
+        return found.stream().findFirst();
+    }
+
     /** Returns the offset after the queue's last moved message; 0 if no file holds one. */
     public long endOffset(int topicId, int queueId) {
-        return findFirst(topicId, queueId, 0, store::scanBackwards)
-                .map(last -> last.extent.endOffset())
-                .orElse(0L);
+        return lastExtent(topicId, queueId).map(HistoryExtent::endOffset).orElse(0L);
     }
 
     private interface Scan {
@@ -170,8 +199,31 @@ public final class HistoryTable implements CommandApplier {
                 staged.forEach(file -> put(files, file.with(State.LIVE, index)));
                 retired.forEach(file -> put(files, file.with(State.RETIRED, file.commitIndex())));
             });
+            command.compaction()
+                    .filter(progress -> topicExists.test(progress.topicId()))
+                    .ifPresent(progress -> {
+                        writes.put(
+                                key(COMPACTION_PREFIX, progress.topicId()),
+                                progress.writeTo(ByteBuffer.allocate(CompactionProgress.ENCODED_BYTES))
+                                        .array());
+                        updateCompactions(all -> all.put(progress.topicId(), progress));
+                    });
         }
         return isCurrent;
+    }
+
+    public void onTopicDeleted(int topicId) {
+        if (applied.compactions().containsKey(topicId)) {
+            writes.delete(key(COMPACTION_PREFIX, topicId));
+            updateCompactions(all -> all.remove(topicId));
+        }
+    }
+
+    private void updateCompactions(Consumer<Map<Integer, CompactionProgress>> change) {
+        Map<Integer, CompactionProgress> all = new HashMap<>(applied.compactions());
+        change.accept(all);
+        applied =
+                new HistoryManifest(applied.movedIndex(), applied.lastCommandIndex(), applied.files(), Map.copyOf(all));
     }
 
     private boolean drop(long index, DropHistoryFile command) {
@@ -184,7 +236,7 @@ public final class HistoryTable implements CommandApplier {
             return true;
         }
         List<HistoryExtent> extents = extentsOf(file.id());
-        if (file.hasLiveExtents() && extents.stream().anyMatch(isRetained)) {
+        if (file.hasLiveExtents() && extents.stream().anyMatch(this::isRetained)) {
             return false;
         }
         extents.forEach(extent -> writes.delete(extentKey(extent, file.id())));
@@ -192,6 +244,11 @@ public final class HistoryTable implements CommandApplier {
         writes.delete(key(FILE_PREFIX, file.id()));
         update(index, applied.movedIndex(), files -> files.remove(file.id()));
         return true;
+    }
+
+    private boolean isRetained(HistoryExtent extent) {
+        return topicExists.test(extent.topicId())
+                && extent.endOffset() > startOffsets.get(extent.topicId(), extent.queueId());
     }
 
     private void put(Map<Long, HistoryFile> files, HistoryFile file) {
@@ -202,7 +259,8 @@ public final class HistoryTable implements CommandApplier {
     private void update(long index, long movedIndex, Consumer<Map<Long, HistoryFile>> change) {
         NavigableMap<Long, HistoryFile> files = new TreeMap<>(applied.files());
         change.accept(files);
-        applied = new HistoryManifest(movedIndex, index, Collections.unmodifiableNavigableMap(files));
+        applied = new HistoryManifest(
+                movedIndex, index, Collections.unmodifiableNavigableMap(files), applied.compactions());
         writes.put(
                 MANIFEST_KEY,
                 ByteBuffer.allocate(16).putLong(movedIndex).putLong(index).array());
@@ -235,8 +293,8 @@ public final class HistoryTable implements CommandApplier {
         publishChanges();
     }
 
-    private static byte[] key(char prefix, long fileId) {
-        return ByteBuffer.allocate(9).put((byte) prefix).putLong(fileId).array();
+    private static byte[] key(char prefix, long id) {
+        return ByteBuffer.allocate(9).put((byte) prefix).putLong(id).array();
     }
 
     private static byte[] extentKey(HistoryExtent extent, long fileId) {

@@ -2,7 +2,7 @@ package io.argosy.broker.state.history;
 
 import io.argosy.broker.state.command.MessagePayload;
 
-/** The messages [firstOffset, endOffset) of one queue, as copied out of one log entry. */
+/** The messages [firstOffset, endOffset) of one queue, as copied out of one log entry. The payload of a gap has no bytes. */
 public record MessageRow(int topicId, int queueId, long firstOffset, long endOffset, MessagePayload payload) {
 
     public boolean contains(int topicId, int queueId, long offset) {

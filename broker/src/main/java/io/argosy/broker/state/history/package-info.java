@@ -4,6 +4,8 @@
  * files and their <i>extents</i>, each of which is consecutive messages of one queue. Applying a command never opens a file.
  *
  * <p>A retained message is in a live file if its log index is at most the <i>moved index</i>, and otherwise in the log.
+ * Compaction (docs/adr/0087) gives its topic a moved index of its own, and replaces messages by <i>gap</i> rows, so that extents still
+ * cover every offset.
  *
  * <pre>
  * from     to       command       condition
@@ -20,7 +22,8 @@
  * header   "ARGH", version 1 (4)
  * data     for each index range, a command that publishes its messages
  * pages    for each extent: position of its data (4) and rows (2); for each row its messages (2), first ordinal (2),
- *          length (4) and CRC-32C (4); then the index ranges, encoded as in a row of the queue index
+ *          length (4) and CRC-32C (4); then the index ranges, encoded as in a row of the queue index.
+ *          A gap has no messages and no data, and the number of its offsets in place of the CRC-32C
  * filter   a Bloom filter of the message IDs and keys, and its CRC-32C (4)
  * </pre>
  *
@@ -30,7 +33,7 @@
  * DELETE_BEFORE  count (4); each: topic ID (4), queue ID (4), offset (8)
  * ADD_FILE       size (4), CRC-32C (4), position of the filter (4), extents (4); each: the fields of HistoryExtent in order
  * COMMIT_FILES   expected trim index (8), expected moved index (8), new moved index (8); staged and retired files, each as a
- *                count (4) and IDs (8)
+ *                count (4) and IDs (8); if the job compacts, the fields of CompactionProgress in order
  * DROP_FILE      ID (8), 1 if the file is lost (1)
  * </pre>
  *
@@ -41,6 +44,7 @@
  * 'm'                                                        moved index (8), index of the last command with an effect (8)
  * 'f', file ID (8)                                           HistoryFile
  * 'a', file ID (8)                                           the ADD_FILE command
+ * 'c', topic ID (8)                                          CompactionProgress
  * 'e', topic ID (4), queue ID (4), end offset (8), file ID   HistoryExtent
  * </pre>
  *

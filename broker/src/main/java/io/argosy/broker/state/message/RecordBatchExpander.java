@@ -55,6 +55,7 @@ public final class RecordBatchExpander {
     private final long messageIdSeed;
     private final long timestampMillis;
     private final int queueId;
+    private final int firstIndex;
     private final int count;
 
     /** Cursors before every {@value #RECORDS_PER_BOOKMARK}th record, so that a read does not scan the whole batch. */
@@ -64,6 +65,7 @@ public final class RecordBatchExpander {
         this.messageIdSeed = command.messageIdSeed();
         this.timestampMillis = command.timestampMillis();
         this.queueId = command.queueId();
+        this.firstIndex = command.batch().firstIndex();
         this.count = command.batch().count();
         RecordCursor cursor = command.batch().cursorWithoutSpareMemory();
         for (int index = 0; index < count; index += RECORDS_PER_BOOKMARK) {
@@ -73,7 +75,10 @@ public final class RecordBatchExpander {
 
     /** Returns the ID of the record with the given position in the command's batch. */
     public static String messageId(PublishRecords command, int index) {
-        return messageId(command.messageIdSeed(), command.timestampMillis(), index);
+        return messageId(
+                command.messageIdSeed(),
+                command.timestampMillis(),
+                command.batch().firstIndex() + index);
     }
 
     private static String messageId(long seed, long timestampMillis, int index) {
@@ -178,7 +183,7 @@ public final class RecordBatchExpander {
         if (key != null) {
             out.writeString(KEYS_FIELD, key);
         }
-        out.writeString(MESSAGE_ID_FIELD, messageId(messageIdSeed, timestampMillis, record.index()));
+        out.writeString(MESSAGE_ID_FIELD, messageId(messageIdSeed, timestampMillis, firstIndex + record.index()));
         out.writeEnum(BODY_ENCODING_FIELD, ENCODING_IDENTITY);
         out.writeEnum(MESSAGE_TYPE_FIELD, ProtoMessageValidator.TYPE_NORMAL);
         ProtoFieldWriter.writeTimeField(out, BORN_TIMESTAMP_FIELD, bornMillis);

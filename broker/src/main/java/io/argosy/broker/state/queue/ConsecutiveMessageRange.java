@@ -1,11 +1,14 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.history.HistoryFileWriter;
+import io.argosy.broker.state.history.MessageRow;
+import io.argosy.broker.state.records.RecordBatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * A range of messages that are consecutive both in a queue and in one log entry. Immutable.
@@ -13,7 +16,7 @@ import java.util.Arrays;
  * <p>It is stored big endian in an {@link QueueIndexRow}, whose key is topic id (4), queue id (4) and base offset (8):
  * <pre>
  * field         offset  sizeBytes  meaning
- * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI;
+ * version            0          1  1; 2 if a message has a message group; 3 if the entry has other messages too; 4 for a gap;
  *                                  plus 0x08 if recordTimes is present;
  *                                  plus 0x10 if size is present, and plus 0x20 if bytesBefore is present;
  *                                  plus 0x40 if all messages have one time to live, or 0x80 if they differ
@@ -35,6 +38,9 @@ import java.util.Arrays;
  * <p>Ranges have a size from feature level 16 on; older ranges count as 0 bytes. To keep rows short, only a row's first
  * range stores {@code cumulativeBytesAtStart}, and only if it is not 0.
  *
+ * <p>A <i>gap</i> stands for messages that compaction has removed, and occurs only in history files. It has the log index and times
+ * of the last of them, its count in place of {@code firstOrdinal} and {@code count}, and their size in 8 bytes.
+ *
  * <p>The <i>record time</i> of a Kafka record is set by its producer, and need not increase. That of any other message
  * is its store time. Such messages store {@code recordTimes} only if an earlier record of the queue has a later time.
  */
@@ -49,6 +55,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_GROUP_HASHES = 2;
     private static final byte VERSION_MULTI_QUEUE = 3;
+    private static final byte VERSION_GAP = 4;
     private static final int VERSION_MASK = 0x07;
     private static final int HAS_RECORD_TIMES_FLAG = 0x08;
     private static final int RECORD_TIMES_BYTES = 2 * Long.BYTES;
@@ -178,6 +185,79 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
                 .array();
     }
 
+    /** Returns a whole range with only the messages of this one, which compaction has copied into the given batch. */
+    public ConsecutiveMessageRange toWholeRange(MessageEntry batch) {
+        int first = firstOrdinal();
+        byte[] range = encode(
+                logIndex(),
+                first,
+                count,
+                timestampMillis(),
+                ordinal -> tagHash(ordinal - first),
+                ordinal -> messageGroupHash(ordinal - first),
+                (int) sizeBytes(),
+                0);
+        range[0] = (byte) ((range[0] & ~VERSION_MASK) | VERSION_MULTI_QUEUE);
+        if ((encodedRow[0] & HAS_RECORD_TIMES_FLAG) != 0) {
+            range = withRecordTimes(
+                    range,
+                    batch.recordBatch().map(RecordBatch::maxTimestampMillis).orElse(NO_BATCH_TIME),
+                    highestRecordTimeSoFarMillis());
+        }
+        if (hasDeadlines()) {
+            range = withTtls(range, ordinal -> ttlMillis(ordinal - first));
+        }
+        return decode(baseOffset(), cumulativeBytesAtStart(), range);
+    }
+
+    /** Returns the gap that replaces these messages. */
+    public ConsecutiveMessageRange toGap() {
+        return gapFrom(this);
+    }
+
+    /** Returns one gap for this range and the next; empty unless both are gaps, are adjacent, and fit into one. */
+    public Optional<ConsecutiveMessageRange> joinGap(ConsecutiveMessageRange next) {
+        return isGap() && next.isGap() && endOffset() == next.baseOffset() && count <= Integer.MAX_VALUE - next.count
+                ? Optional.of(next.gapFrom(this))
+                : Optional.empty();
+    }
+
+    private ConsecutiveMessageRange gapFrom(ConsecutiveMessageRange first) {
+        byte[] gap = ByteBuffer.allocate(TAGS_POSITION + Long.BYTES)
+                .put((byte) (VERSION_GAP | HAS_SIZE_FLAG))
+                .put((byte) 0)
+                .putLong(logIndex())
+                .putInt((int) (endOffset() - first.baseOffset()))
+                .putLong(timestampMillis())
+                .putLong(cumulativeBytesAtEnd() - first.cumulativeBytesAtStart())
+                .array();
+        long highest = highestRecordTimeSoFarMillis();
+        return decode(
+                first.baseOffset(),
+                first.cumulativeBytesAtStart(),
+                highest == timestampMillis() ? gap : withRecordTimes(gap, NO_BATCH_TIME, highest));
+    }
+
+    /** Returns whether compaction has removed these messages. */
+    public boolean isGap() {
+        return isGapAt(encodedRow, 0);
+    }
+
+    private static boolean isGapAt(byte[] bytes, int position) {
+        return (bytes[position] & VERSION_MASK) == VERSION_GAP;
+    }
+
+    private static int wholeCount(byte[] range) {
+        return isGapAt(range, 0) ? (int) INT_HANDLE.get(range, 10) : (char) CHAR_HANDLE.get(range, 12);
+    }
+
+    /** Returns whether the row holds exactly the whole range from which this one was taken. */
+    boolean isStoredIn(MessageRow row) {
+        return row.firstOffset() == baseOffset
+                && row.endOffset() == baseOffset + wholeCount(encodedRow)
+                && row.payload().sizeBytes() > 0;
+    }
+
     /** The range must be whole. */
     @Override
     public byte[] encodeForRow(boolean beginsRow) {
@@ -192,7 +272,8 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         requireRangeAt(bytes, position);
         int length = sizePosition(bytes, position);
         if ((bytes[position] & HAS_SIZE_FLAG) != 0) {
-            length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
+            length +=
+                    isGapAt(bytes, position) ? Long.BYTES : bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
         }
         return length + ((bytes[position] & HAS_BYTES_BEFORE_FLAG) == 0 ? 0 : Long.BYTES);
     }
@@ -220,8 +301,8 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     private static void requireRangeAt(byte[] bytes, int position) {
         int version = bytes.length - position < TAGS_POSITION ? 0 : bytes[position] & VERSION_MASK;
-        if (version < VERSION || version > VERSION_MULTI_QUEUE) {
-            throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
+        if (version < VERSION || version > VERSION_GAP) {
+            throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 4");
         }
     }
 
@@ -252,7 +333,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         long baseBytes = (value[0] & HAS_BYTES_BEFORE_FLAG) == 0
                 ? previousEndBytes
                 : (long) LONG_HANDLE.get(value, value.length - Long.BYTES);
-        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, (char) CHAR_HANDLE.get(value, 12));
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, wholeCount(value));
     }
 
     @Override
@@ -260,7 +341,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         return (long) LONG_HANDLE.get(encodedRow, 2);
     }
 
-    /** Returns whether the log entry that holds these messages also holds batches for other queues. */
+    /** Returns whether the log entry that holds these messages also holds other batches, or was split by compaction. */
     public boolean isMultiQueue() {
         return (encodedRow[0] & VERSION_MASK) == VERSION_MULTI_QUEUE;
     }
@@ -291,10 +372,9 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         return (encodedRow[0] & HAS_SIZE_FLAG) != 0;
     }
 
-    /** Returns the bytes of log that these messages take. */
-    @Override
+    /** Returns the bytes of log that these messages take; 0 for a gap. */
     public long sizeBytes() {
-        return cumulativeBytesAtEnd() - cumulativeBytesAtStart();
+        return isGap() ? 0 : cumulativeBytesAtEnd() - cumulativeBytesAtStart();
     }
 
     /** Returns the total size of all earlier messages of the queue, including deleted ones. */
@@ -304,6 +384,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     }
 
     /** Returns the total size of all messages of the queue below {@link #endOffset}, including deleted ones. */
+    @Override
     public long cumulativeBytesAtEnd() {
         return bytesUpTo(skippedLeadingMessages + count);
     }
@@ -314,6 +395,10 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
             return queueBytesBeforeBaseOffset;
         }
         int position = sizePosition(encodedRow, 0);
+        if (isGap()) {
+            return queueBytesBeforeBaseOffset
+                    + (messages < wholeCount(encodedRow) ? 0 : (long) LONG_HANDLE.get(encodedRow, position));
+        }
         long size = encodedRow[position] < 0
                 ? (int) INT_HANDLE.get(encodedRow, position) & Integer.MAX_VALUE
                 : (char) CHAR_HANDLE.get(encodedRow, position);
@@ -355,12 +440,13 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     /** Returns the time at which the i-th message in this range expires, or {@link #NO_DEADLINE}. */
     public long deadlineMillis(int i) {
-        if (!hasDeadlines()) {
-            return NO_DEADLINE;
-        }
-        int index = ttlForm(encodedRow[0]) == 1 ? 0 : skippedLeadingMessages + i;
-        long ttlMillis = (long) LONG_HANDLE.get(encodedRow, hashesEndPosition(encodedRow, 0) + Long.BYTES * index);
+        long ttlMillis = hasDeadlines() ? ttlMillis(i) : 0;
         return ttlMillis == 0 ? NO_DEADLINE : timestampMillis() + ttlMillis;
+    }
+
+    private long ttlMillis(int i) {
+        int index = ttlForm(encodedRow[0]) == 1 ? 0 : skippedLeadingMessages + i;
+        return (long) LONG_HANDLE.get(encodedRow, hashesEndPosition(encodedRow, 0) + Long.BYTES * index);
     }
 
     /** Returns the tag hash ({@code BytesHash#ofTag}) of the i-th message in this range, or 0 if it has no tag. */

@@ -18,9 +18,13 @@ import io.argosy.broker.state.message.MessageToRecordConverter;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchBuilder;
+import io.argosy.broker.state.records.RecordBatchSlicer;
+import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchCursor;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -271,6 +275,48 @@ public final class MessageEntry {
             case RECORDS -> command; // Kafka consumers receive the bytes that the producer sent.
             case LOST -> command;
         };
+    }
+
+    /** Returns a function that copies parts of this batch into commands of their own. Ask for the parts in order. */
+    public Function<ConsecutiveMessageRange, MessagePayload> slicer(String topic) {
+        if (format == Format.RECORDS) {
+            PublishRecords records = asRecords();
+            var slicer = new RecordBatchSlicer(records.batch());
+            return range -> new MessagePayload(
+                    records.withBatch(slicer.slice(range.firstOrdinal() - firstOrdinal(), range.count()))
+                            .encode(),
+                    range.firstOrdinal());
+        }
+        if (kind == Kind.PUBLISH_COMPACT) {
+            CompactBatch batch = asCompactBatch();
+            CompactBatchCursor cursor = batch.cursor();
+            ByteBuffer bodies = batch.decompressBodies().orElseThrow();
+            return range -> new MessagePayload(
+                    CompactBatchBuilder.slice(
+                            batch, cursor, bodies, range.firstOrdinal() - firstOrdinal(), range.count()),
+                    range.firstOrdinal());
+        }
+        return range -> format == Format.COMPACT ? expand(range, topic, Integer.MAX_VALUE) : slicePublishBatch(range);
+    }
+
+    /** Receives the key that Kafka consumers see. A tombstone is a message whose value they see as null. */
+    public interface KeyVisitor {
+        void visit(long offset, ByteBuffer key, boolean isTombstone);
+    }
+
+    /** Visits the keys of a whole range. Messages without a key, and those that only one consumer group receives, are omitted. */
+    public void forEachKey(ConsecutiveMessageRange range, KeyVisitor visitor) {
+        for (long offset = range.baseOffset();
+                offset < range.endOffset() && !isLost() && targetGroup().isEmpty(); ) {
+            FetchedRecordBatch part = toRecordBatch(range.subRange(offset, range.endOffset()), EXPANDED_RECORDS_BYTES);
+            for (RecordCursor record = RecordBatch.of(part.batch()).cursor(); record.next(); ) {
+                ByteBuffer key = record.key();
+                if (key != null) {
+                    visitor.visit(part.baseOffset() + record.index(), key, record.valueBytes() < 0);
+                }
+            }
+            offset = part.endOffset();
+        }
     }
 
     /**

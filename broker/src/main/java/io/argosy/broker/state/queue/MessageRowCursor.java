@@ -1,6 +1,8 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.history.MessageRow;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,8 +46,24 @@ public final class MessageRowCursor {
      * Returns the range's row; empty if it is not copied or was deleted. Ask in offset order. May block on disk I/O.
      *
      * @throws CorruptEntryException if this replica has no intact copy of the history file
+     * @throws OutdatedRangeException if the range was compacted since it was located
      */
     public Optional<MessageRow> rowOf(ConsecutiveMessageRange range) {
+        Optional<MessageRow> row = rowAtStartOf(range);
+        if (row.isPresent() && isOutdated(range, row.get())) {
+            throw new OutdatedRangeException(range);
+        }
+        return row;
+    }
+
+    boolean isOutdated(ConsecutiveMessageRange range, MessageRow row) {
+        ByteBuffer bytes = row.payload().bytes();
+        return !range.isStoredIn(row)
+                && queues.hasGaps(topicId)
+                && !(bytes.hasRemaining() && MarkLost.isEncodedIn(bytes));
+    }
+
+    private Optional<MessageRow> rowAtStartOf(ConsecutiveMessageRange range) {
         Optional<MessageRow> row = buffered(range);
         if (row.isPresent() || !isCopied(range)) {
             return row;

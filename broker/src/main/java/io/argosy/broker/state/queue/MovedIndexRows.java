@@ -16,9 +16,6 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
     /** The largest count of a range. */
     private static final int LOST_RANGE_MESSAGES_MAX = Character.MAX_VALUE;
 
-    /** The offsets [from, to). */
-    record Interval(long from, long to) {}
-
     /** @throws CorruptEntryException if this replica has no intact copy of the file that holds the offset */
     Optional<QueueIndexRow> rowAt(int topicId, int queueId, long offset) {
         return files.withExtentAt(
@@ -30,6 +27,11 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
                         located.file().state() == HistoryFile.State.LOST
                                 ? lostRanges(located.extent())
                                 : files.indexRanges(located)));
+    }
+
+    /** Returns whether a topic's files can differ from the rows that the store still has. Does not block. */
+    boolean hasGaps(int topicId) {
+        return table.manifest().compactions().containsKey(topicId);
     }
 
     /** Returns the first moved offset at or after the given one. */
@@ -53,7 +55,7 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
     }
 
     /** Narrows a search with a monotonic predicate to one extent, or to the offsets in the log. Opens no file. */
-    Interval narrow(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
+    OffsetInterval narrow(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
         long from = low;
         long to = high;
         long unsearchedEnd = high;
@@ -70,12 +72,11 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
                 from = extent.endOffset();
             }
         }
-        return new Interval(Math.min(from, high), to);
+        return new OffsetInterval(Math.min(from, high), to);
     }
 
     private static ConsecutiveMessageRange lastMessageOf(HistoryExtent extent) {
-        byte[] range = encode(
-                extent, extent.lastLogIndex(), extent.lastMillis(), 1, extent.queueBytesBefore() + extent.logBytes());
+        byte[] range = encode(extent, extent.lastLogIndex(), extent.lastMillis(), 1, extent.queueBytesAtEnd());
         return ConsecutiveMessageRange.decode(extent.endOffset() - 1, 0, range);
     }
 
@@ -83,12 +84,8 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
         ByteArrayOutputStream ranges = new ByteArrayOutputStream();
         for (long left = extent.endOffset() - extent.firstOffset(); left > 0; left -= LOST_RANGE_MESSAGES_MAX) {
             int count = (int) Math.min(left, LOST_RANGE_MESSAGES_MAX);
-            ranges.writeBytes(encode(
-                    extent,
-                    extent.lastLogIndex(),
-                    extent.lastMillis(),
-                    count,
-                    extent.queueBytesBefore() + extent.logBytes()));
+            ranges.writeBytes(
+                    encode(extent, extent.lastLogIndex(), extent.lastMillis(), count, extent.queueBytesAtEnd()));
         }
         return ranges.toByteArray();
     }

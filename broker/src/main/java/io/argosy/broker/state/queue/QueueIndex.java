@@ -9,8 +9,8 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.DeleteBefore;
-import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryReader;
 import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.HistoryUsage;
@@ -66,6 +66,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** The number of index rows that are scanned for a queue's new minimum offset before a binary search is cheaper. */
     private static final int SCANNED_ROWS_MAX = 32;
 
+    // A consumer group acknowledges the gaps that one search returns, which takes memory for each range and offset.
+    private static final int GAP_SEARCH_RANGES_MAX = 2048;
+    private static final int GAP_SEARCH_OFFSETS_MAX = 4 << 20;
+
     private final StateStore store;
     private final TopicTable topics;
     private final SavedMessageTable savedMessages;
@@ -99,6 +103,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private int[] dirtyQueues = new int[16];
     private int dirtyQueueCount;
+    private Map<Integer, CompactionProgress> cleanedCompactions = Map.of();
     private final QueueIndexCleaner cleaner = new QueueIndexCleaner(this::isTrimmed);
 
     /**
@@ -123,10 +128,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             HistoryDirectory directory,
             QueueIndexWriteBuffer.Limits bufferLimits) {
         this.startOffsets = new StartOffsets(store);
-        this.history = new HistoryTable(store, this::trimIndex, this::isRetained);
+        this.history = new HistoryTable(
+                store, this::trimIndex, id -> topics.topicIncludingDeleted(id).isPresent(), startOffsets);
         this.movedRows = new MovedIndexRows(history, new HistoryReader(history, directory));
         this.historyUsage = new HistoryUsage(history, startOffsets, topics);
-        history.onChange(cleaner::scheduleCleanup);
+        history.onChange(this::cleanAfterCompaction);
         this.store = store;
         this.topics = topics;
         this.savedMessages = new SavedMessageTable(store);
@@ -224,6 +230,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return history.manifest().movedIndex();
     }
 
+    /** Like {@link #movedIndex()}, for one topic. Compaction moves a topic before the others. */
+    public long movedIndex(int topicId) {
+        return history.manifest().movedIndexOf(topicId);
+    }
+
+    /** Returns whether compaction may have removed messages between the topic's offsets. Does not block. */
+    public boolean hasGaps(int topicId) {
+        return movedRows.hasGaps(topicId);
+    }
+
     /** Returns the offset that DELETE_BEFORE has stored. It can be below {@link #minOffset} until the first job. */
     public long storedStartOffset(int topicId, int queueId) {
         return startOffsets.get(topicId, queueId);
@@ -231,16 +247,30 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns whether a range is read from a history file or from the saved messages instead of the log. Does not block. */
     public boolean isCopied(int topicId, int queueId, ConsecutiveMessageRange range) {
-        return range.logIndex() <= movedIndex() || savedMessages.contains(topicId, queueId, range.baseOffset());
+        return range.logIndex() <= movedIndex(topicId) || savedMessages.contains(topicId, queueId, range.baseOffset());
     }
 
     /**
-     * Visits the whole ranges that overlap [fromOffset, toOffset) in order, until the visitor returns false. It passes over only
+     * Visits the whole ranges and gaps that overlap [fromOffset, toOffset) in order, until the visitor returns false. It passes over only
      * ranges that are deleted, and fails as {@link #locate} does.
      */
     public void visitRanges(
             int topicId, int queueId, long fromOffset, long toOffset, Predicate<ConsecutiveMessageRange> visitor) {
         visitRemainingRanges(topicId, queueId, new ContiguousRanges(fromOffset, toOffset, visitor));
+    }
+
+    /** Returns the gaps among the next ranges from the offset on. It fails as {@link #locate} does. */
+    public List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
+        List<OffsetInterval> gaps = new ArrayList<>();
+        long from = Math.max(offset, minOffset(topicId, queueId));
+        int[] rangesLeft = {GAP_SEARCH_RANGES_MAX};
+        visitRanges(topicId, queueId, from, hasGaps(topicId) ? history.endOffset(topicId, queueId) : from, range -> {
+            if (range.isGap()) {
+                gaps.add(new OffsetInterval(Math.max(from, range.baseOffset()), range.endOffset()));
+            }
+            return --rangesLeft[0] > 0 && range.endOffset() - from < GAP_SEARCH_OFFSETS_MAX;
+        });
+        return gaps;
     }
 
     void visitRemainingRanges(int topicId, int queueId, ContiguousRanges ranges) {
@@ -385,7 +415,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the locations in the log of up to {@code messagesMax} consecutive messages from the offset on. An offset
+     * Returns the locations in the log of up to {@code messagesMax} messages from the offset on, without the gaps. An offset
      * below {@link #minOffset} is raised to it. The result is empty at or after {@link #maxOffset}.
      *
      * @throws CorruptEntryException if this replica has no intact copy of the history file with the first message. A later
@@ -404,12 +434,24 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public List<ConsecutiveMessageRange> locate(
             int topicId, int queueId, long offset, int messagesMax, int rangesMax, long bytesMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
-        long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
+        long to = messagesMax > 0 ? maxOffset(topicId, queueId) : from;
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
-        var visitor = new ContiguousRanges(from, to, range -> {
-            ranges.add(range.subRange(from, to));
-            return ranges.size() < rangesMax
-                    && range.cumulativeBytesAtEnd() - ranges.get(0).cumulativeBytesAtStart() < bytesMax;
+        var visitor = new ContiguousRanges(from, to, new Predicate<>() {
+            private long messagesLeft = messagesMax;
+            private long bytesLeft = bytesMax;
+
+            @Override
+            public boolean test(ConsecutiveMessageRange range) {
+                if (range.isGap()) {
+                    return true;
+                }
+                ConsecutiveMessageRange part =
+                        range.subRange(from, Math.min(to, Math.max(from, range.baseOffset()) + messagesLeft));
+                ranges.add(part);
+                messagesLeft -= part.count();
+                bytesLeft -= part.sizeBytes();
+                return ranges.size() < rangesMax && messagesLeft > 0 && bytesLeft > 0;
+            }
         });
         try {
             reader.visitRows(topicId, queueId, visitor);
@@ -423,7 +465,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return ranges;
         }
         long next = offsetAfterMissingRow(topicId, queueId, visitor.nextOffset());
-        return next == Long.MAX_VALUE ? List.of() : locate(topicId, queueId, next, messagesMax, rangesMax, bytesMax);
+        return next == Long.MAX_VALUE
+                ? new ArrayList<>()
+                : locate(topicId, queueId, next, messagesMax, rangesMax, bytesMax);
     }
 
     /**
@@ -514,7 +558,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 return OptionalLong.empty();
             }
             int place = ordinal - located.get().firstOrdinal();
-            if (place >= 0 && place < located.get().count()) {
+            if (!located.get().isGap() && place >= 0 && place < located.get().count()) {
                 return OptionalLong.of(located.get().baseOffset() + place);
             }
             from = located.get().endOffset();
@@ -536,11 +580,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return reader.binarySearchOffset(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
     }
 
-    /** Returns the range of retained messages that ends at the offset; empty if there are none. */
+    /** Returns the last range of retained messages below the offset; empty if there are none. */
     public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
-        return reader.lastRangeBelow(topicId, queueId, offset)
-                .filter(range -> range.endOffset() > first && offset > first)
+        Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, offset);
+        while (last.isPresent() && last.get().isGap() && last.get().baseOffset() > first) {
+            last = reader.lastRangeBelow(topicId, queueId, last.get().baseOffset());
+        }
+        return last.filter(range -> !range.isGap() && range.endOffset() > first && offset > first)
                 .map(range -> range.subRange(first, offset));
     }
 
@@ -554,7 +601,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the whole message range that contains the offset, even if part of it is deleted. */
     public Optional<ConsecutiveMessageRange> rangeAt(int topicId, int queueId, long offset) {
-        return reader.findRange(topicId, queueId, offset);
+        return reader.findRange(topicId, queueId, offset).filter(range -> !range.isGap());
     }
 
     /** Returns the log index up to which entries are deleted on all replicas; 0 before the first trim. */
@@ -656,12 +703,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // deleted.
         return movedIndex == 0
                 ? !retentionBoundary(topicId, queueId, trim).retains(range)
-                : range.logIndex() <= movedIndex || range.endOffset() <= startOffsets.get(topicId, queueId);
+                : range.logIndex() <= movedIndex(topicId) || range.endOffset() <= startOffsets.get(topicId, queueId);
     }
 
-    private boolean isRetained(HistoryExtent extent) {
-        return topics.topicIncludingDeleted(extent.topicId()).isPresent()
-                && extent.endOffset() > startOffsets.get(extent.topicId(), extent.queueId());
+    /** Other moves need no cleanup of their own, because a trim follows them. */
+    private void cleanAfterCompaction() {
+        if (!history.manifest().compactions().equals(cleanedCompactions)) {
+            cleanedCompactions = history.manifest().compactions();
+            cleaner.scheduleCleanup();
+        }
     }
 
     /**
@@ -988,6 +1038,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private void onTopicDeleted(int topicId) {
         savedMessages.onTopicDeleted(topicId);
         startOffsets.onTopicDeleted(topicId);
+        history.onTopicDeleted(topicId);
         expiryFloors.onTopicDeleted(topicId);
         expiringTopics.remove(topicId);
         dropOffsets(topicId);

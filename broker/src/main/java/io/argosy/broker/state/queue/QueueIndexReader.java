@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 
 /**
  * Reads the rows of the {@link QueueIndex} from the write buffer, the store and history files, ignoring retention. A row leaves the
- * store only after it was moved or deleted, so the store is asked before the files. Thread-safe.
+ * store only after it was moved or deleted, so the store is asked before the files. Only for a compacted topic do the files come first, because they replace the rows. Thread-safe.
  */
 record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedIndexRows moved) {
 
@@ -48,7 +48,12 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
     void visitRows(int topicId, int queueId, ContiguousRanges visitor) {
         for (long before = -1; !visitor.isDone() && visitor.nextOffset() > before; ) {
             before = visitor.nextOffset();
-            if (lastRowBelow(topicId, queueId, before + 1).filter(visitor).isPresent()) {
+            Optional<QueueIndexRow> compacted = compactedRowAt(topicId, queueId, before);
+            if (compacted.isPresent()) {
+                var unused = visitor.test(compacted.get());
+            } else if (lastStoredRowBelow(topicId, queueId, before + 1)
+                    .filter(visitor)
+                    .isPresent()) {
                 scanRows(topicId, queueId, visitor.nextOffset(), visitor.endOffset(), visitor);
             }
         }
@@ -59,7 +64,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
      * returns {@code high} if there is none. Offsets whose index rows retention has concurrently deleted are skipped.
      */
     long binarySearchOffset(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
-        MovedIndexRows.Interval narrowed = moved.narrow(topicId, queueId, low, high, passes);
+        OffsetInterval narrowed = moved.narrow(topicId, queueId, low, high, passes);
         long from = narrowed.from();
         long to = narrowed.to();
         while (from < to) {
@@ -92,6 +97,14 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
 
     /** Returns the last index row that starts below the offset. */
     Optional<QueueIndexRow> lastRowBelow(int topicId, int queueId, long offset) {
+        return compactedRowAt(topicId, queueId, offset - 1).or(() -> lastStoredRowBelow(topicId, queueId, offset));
+    }
+
+    private Optional<QueueIndexRow> compactedRowAt(int topicId, int queueId, long offset) {
+        return moved.hasGaps(topicId) ? moved.rowAt(topicId, queueId, offset) : Optional.empty();
+    }
+
+    private Optional<QueueIndexRow> lastStoredRowBelow(int topicId, int queueId, long offset) {
         Optional<QueueIndexRow> open = buffer.bufferedRowOf(topicId, queueId).filter(row -> row.baseOffset() < offset);
         if (open.isPresent()) {
             return open;

@@ -82,7 +82,7 @@ public final class QueueReader {
 
     /**
      * Reads the messages of the given ranges in order, until their total size reaches {@code bytesMax}. At least one
-     * message is read unless the list is empty. The future is already complete on return if all messages were cached.
+     * message is read unless the list is empty. If compaction has removed the messages meanwhile, later ones are returned. The future is already complete on return if all messages were cached.
      *
      * @param ranges the message ranges in ascending log order, as {@link QueueIndex#locate} returns them
      * @return a future that fails with a possibly wrapped {@link CorruptEntryException} or {@link TrimmedException} if
@@ -128,12 +128,28 @@ public final class QueueReader {
 
         CompletableFuture<List<StoredMessages>> start() {
             try {
-                return continueRead(List.of());
+                return continueRead(List.of()).exceptionallyCompose(this::restartIfOutdated);
+            } catch (OutdatedRangeException e) {
+                return restartIfOutdated(e);
             } catch (CorruptEntryException e) {
                 return messages.isEmpty()
                         ? CompletableFuture.failedFuture(e)
                         : CompletableFuture.completedFuture(messages);
             }
+        }
+
+        private CompletableFuture<List<StoredMessages>> restartIfOutdated(Throwable failure) {
+            if (!(failure instanceof OutdatedRangeException || failure.getCause() instanceof OutdatedRangeException)) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            if (!messages.isEmpty()) {
+                return CompletableFuture.completedFuture(messages);
+            }
+            int count = ranges.stream().mapToInt(ConsecutiveMessageRange::count).sum();
+            return CompletableFuture.completedFuture(ranges.get(0).baseOffset())
+                    .thenApply(offset -> queues.locate(topicId, queueId, offset, count))
+                    .thenCompose(
+                            current -> new ReadOperation(topicId, queueId, current, bytesMax, wholeBatches).start());
         }
 
         /** Uses the fetched and cached entries. A miss starts an asynchronous disk read that calls this again. */
@@ -175,7 +191,8 @@ public final class QueueReader {
             }
             // A message must not keep a buffer with other rows in memory, so the payload is copied.
             Optional<MessageRow> row = rowCache.get(range.logIndex())
-                    .filter(cached -> cached.contains(topicId, queueId, range.baseOffset()))
+                    .filter(cached -> cached.contains(topicId, queueId, range.baseOffset())
+                            && !copiedRows.isOutdated(range, cached))
                     .or(() -> copiedRows.rowOf(range).map(MessageRow::withUnsharedPayload));
             // Cache only a row that this read may leave unfinished.
             row.filter(found -> found.endOffset() - found.firstOffset() > 1)

@@ -89,13 +89,18 @@ public final class RecordBatch {
         return new RecordBatch(ByteBuffer.allocate(HEADER_BYTES).put(0, bytes, 0, HEADER_BYTES), markedKeyless);
     }
 
+    /** Returns the position of the first record in the batch that was sent. It is 0 unless compaction has split that batch. */
+    public int firstIndex() {
+        return (int) Math.max(0, bytes.getLong(0));
+    }
+
     public boolean mayHaveKeys() {
         return !markedKeyless;
     }
 
     /** Writes the batch as the log stores it. */
     public void writeTo(ByteBuffer target) {
-        target.putLong(markedKeyless ? KEYLESS_MARK : 0).put(bytes().position(LENGTH_POSITION));
+        target.putLong(markedKeyless ? KEYLESS_MARK : firstIndex()).put(bytes().position(LENGTH_POSITION));
     }
 
     public int sizeBytes() {

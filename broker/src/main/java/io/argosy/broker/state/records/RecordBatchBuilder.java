@@ -40,7 +40,7 @@ public final class RecordBatchBuilder {
         var builder = new RecordBatchBuilder(0, 0);
         builder.addHeadersOf(record);
         builder.add(record.key(), null);
-        return builder.batch.flip().position(RecordBatch.HEADER_BYTES).slice();
+        return builder.records();
     }
 
     /** Returns a cursor on a result of {@link #encodeKeyAndHeaders}; empty if the bytes are anything else. */
@@ -95,6 +95,22 @@ public final class RecordBatchBuilder {
         headers.clear();
         headerCount = 0;
         return fits;
+    }
+
+    /** Adds the cursor's record with only its offset changed. Its timestamp is relative to that of its old batch. */
+    void addCopyOf(RecordCursor record) {
+        ByteBuffer head = record.bytesBeforeOffset();
+        ByteBuffer tail = record.bytesAfterOffset();
+        int length = head.remaining() + varintBytes(count) + tail.remaining();
+        batch = withSpace(batch, VARINT_BYTES_MAX + length);
+        putVarint(batch, length);
+        putVarint(batch.put(head), count++);
+        batch.put(tail);
+    }
+
+    /** Returns the encoded records without a batch header. */
+    ByteBuffer records() {
+        return batch.slice(RecordBatch.HEADER_BYTES, batch.position() - RecordBatch.HEADER_BYTES);
     }
 
     public int count() {

@@ -2,15 +2,23 @@ package io.argosy.broker.state.records;
 
 import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
 import io.argosy.broker.state.records.InvalidBatchException.Problem;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.DataFormatException;
+import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4Exception;
+import net.jpountz.lz4.LZ4Factory;
+import net.jpountz.lz4.LZ4FrameOutputStream;
+import net.jpountz.xxhash.XXHashFactory;
 
 /**
  * The compression codecs of record batches, in the order of their codes. Consumers decompress a stored batch themselves,
@@ -66,6 +74,30 @@ public enum RecordCodec {
         return target.content();
     }
 
+    /** Compresses bytes that have an array. Snappy returns them unchanged, because the broker has only its decoder. */
+    ByteBuffer compress(ByteBuffer source) {
+        if (this == NONE || this == SNAPPY) {
+            return source;
+        }
+        var target = new ByteArrayOutputStream();
+        try (OutputStream stream = this == GZIP
+                ? new GZIPOutputStream(target)
+                : this == LZ4
+                        ? new LZ4FrameOutputStream(
+                                target,
+                                LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
+                                -1,
+                                LZ4Factory.safeInstance().fastCompressor(),
+                                XXHashFactory.safeInstance().hash32(),
+                                LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE)
+                        : Zstandard.encoder(target)) {
+            stream.write(source.array(), source.arrayOffset() + source.position(), source.remaining());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return ByteBuffer.wrap(target.toByteArray());
+    }
+
     /** Returns a view of the next bytes of the source, and skips them. */
     static ByteBuffer take(ByteBuffer source, int bytes) {
         ByteBuffer taken = source.slice(source.position(), bytes).order(source.order());
@@ -77,6 +109,10 @@ public enum RecordCodec {
     private static final class Zstandard {
         /** The library skips checks for a frame that fits one read, so reads have the same size as in Kafka's client. */
         private static final int READ_BYTES = 16 << 10;
+
+        static OutputStream encoder(OutputStream target) throws IOException {
+            return new ZstdOutputStreamNoFinalizer(target, RecyclingBufferPool.INSTANCE);
+        }
 
         static void decode(ByteBuffer source, DecompressionBuffer target) throws IOException {
             var bytes = new ByteArrayInputStream(source.array(), source.arrayOffset(), source.limit());

@@ -21,6 +21,9 @@ public final class RecordCursor {
     private int position;
     private int recordEnd;
     private long timestampMillis;
+    private int fieldsPosition;
+    private int offsetPosition;
+    private int offsetEnd;
     private int keyEnd;
     private int keyBytes;
     private int valueEnd;
@@ -64,9 +67,11 @@ public final class RecordCursor {
         int length = readInt();
         require(length > 0 && length <= recordEnd - position, "a record has an invalid length");
         recordEnd = position + length;
-        position++; // The attributes of a record are unused.
+        fieldsPosition = position++; // The attributes of a record are unused.
         timestampMillis = baseTimestampMillis + readVarint(LONG_BYTES_MAX);
+        offsetPosition = position;
         require(readInt() == index, "the offsets of the records are not consecutive");
+        offsetEnd = position;
         keyBytes = skipString();
         keyEnd = position;
         valueBytes = skipString();
@@ -108,6 +113,16 @@ public final class RecordCursor {
     /** Returns the headers of the current record as they are encoded, beginning with their number. */
     public ByteBuffer encodedHeaders() {
         return records.slice(valueEnd, recordEnd - valueEnd);
+    }
+
+    /** Returns the encoded fields of the current record that precede its offset delta. */
+    ByteBuffer bytesBeforeOffset() {
+        return records.slice(fieldsPosition, offsetPosition - fieldsPosition);
+    }
+
+    /** Returns the encoded fields of the current record that follow its offset delta. */
+    ByteBuffer bytesAfterOffset() {
+        return records.slice(offsetEnd, recordEnd - offsetEnd);
     }
 
     /** Moves back before the first header of the current record. */

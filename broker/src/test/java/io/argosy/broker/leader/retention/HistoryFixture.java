@@ -74,7 +74,8 @@ abstract class HistoryFixture {
         ByteString[] all = new ByteString[messages];
         for (int i = 0; i < messages; i++) {
             all[i] = Message.newBuilder()
-                    .setSystemProperties(propertiesWithId("M" + (1_000_000 + ++sequence)))
+                    .setSystemProperties(propertiesWithId("M" + (1_000_000 + ++sequence))
+                            .addAllKeys(messages > 1 ? List.of("key" + i % 10) : List.of()))
                     .setBody(ByteString.copyFrom(new byte[bodyBytes]))
                     .build()
                     .toByteString();

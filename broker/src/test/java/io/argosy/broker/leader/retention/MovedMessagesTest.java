@@ -3,12 +3,14 @@ package io.argosy.broker.leader.retention;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.leader.retention.TrimFixture.moveAndTrimWholeLog;
 import static io.argosy.broker.leader.retention.TrimFixture.rewriteAllFiles;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.BrokerFixtures;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -18,6 +20,7 @@ import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -51,8 +54,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -268,6 +274,76 @@ class MovedMessagesTest extends HistoryFixture {
         assertThat(messages(TOPIC).get(0).offset()).isEqualTo(6);
         assertViewSurvives(() -> rewriteAllFiles(leader));
         assertViewSurvives(this::restart);
+    }
+
+    /** Returns what readers see of each message of queue 0, by offset. */
+    private Map<Long, Object> survivorView() {
+        Map<Long, Object> view = new TreeMap<>();
+        for (StoredMessage message : messages(TOPIC)) {
+            long offset = message.offset();
+            ConsecutiveMessageRange range =
+                    leader.queues.locate(TOPIC, 0, offset, 1).get(0);
+            assertThat(leader.read(TOPIC, 0, offset, 1)).containsExactly(message);
+            assertThat(leader.queues.offsetOf(TOPIC, 0, message.logIndex(), message.ordinal()))
+                    .hasValue(offset);
+            assertThat(leader.queues
+                            .rangeBefore(TOPIC, 0, offset + 1)
+                            .orElseThrow()
+                            .endOffset())
+                    .isEqualTo(offset + 1);
+            view.put(
+                    offset,
+                    List.of(
+                            message,
+                            range.tagHash(0),
+                            range.messageGroupHash(0),
+                            range.deadlineMillis(0),
+                            range.cumulativeBytesAtEnd() > 0));
+        }
+        return view;
+    }
+
+    @ParameterizedTest
+    @EnumSource(Format.class)
+    void compactionChangesNothingAboutTheMessagesThatItKeeps(Format format) {
+        raiseLevel(format == Format.UNSIZED ? Feature.BACKUP : Feature.HISTORY_FILES);
+        boolean fifo = format == Format.MESSAGE_GROUPS;
+        leader.commit(new CreateTopic(
+                now(),
+                "orders",
+                fifo ? 1 : QUEUES,
+                Duration.ofDays(300),
+                FullLogPolicy.DELETE_OLDEST,
+                fifo ? TopicType.FIFO : TopicType.NORMAL));
+        TopicSettings unchanged = BrokerFixtures.retentionSettings(Optional.empty(), Optional.empty());
+        Consumer<Duration> setTtl = ttl -> leader.commit(new ConfigureTopic(
+                now(), "orders", unchanged.withMessagePolicy(new MessagePolicy(Optional.of(ttl), Optional.empty()))));
+        if (format == Format.TTL) {
+            setTtl.accept(Duration.ofDays(1));
+        }
+        publish(format);
+        raiseLevel(Feature.HISTORY_FILES);
+        setTtl.accept(Duration.ZERO);
+        leader.commit(new ConfigureTopic(
+                now(), "orders", unchanged.withCompaction(BrokerFixtures.cleanupPolicy(CleanupPolicy.COMPACT))));
+        int index = format == Format.ATOMIC ? 3 : format == Format.PARTLY_CANCELED ? 2 : 1;
+        var newer = TestRecordBatch.of();
+        Stream.of("key" + index, "group" + index, "\1")
+                .forEach(key -> newer.add(now(), key.getBytes(UTF_8), new byte[1]));
+        leader.commit(new PublishRecords(now(), TOPIC, 0, 0, 9, newer.build()));
+        Map<Long, Object> expected = survivorView();
+        if (format != Format.REDRIVEN) {
+            expected.remove(1L);
+        }
+
+        settleAfter(Duration.ofHours(2));
+
+        assertThat(survivorView()).isEqualTo(expected);
+        assertThat(leader.queues.hasGaps(TOPIC)).isTrue();
+        moveAndTrimWholeLog(leader);
+        rewriteAllFiles(leader);
+        restart();
+        assertThat(survivorView()).isEqualTo(expected);
     }
 
     @Test

@@ -133,6 +133,39 @@ public final class CompactBatchBuilder {
     }
 
     /**
+     * Copies consecutive messages of a stored batch without delivery times into a batch of their own. They keep their IDs.
+     *
+     * @param cursor a cursor of the batch, at or before the first of the messages
+     * @param bodies the decompressed bodies of the batch
+     */
+    public static ByteBuffer slice(
+            CompactBatch source, CompactBatchCursor cursor, ByteBuffer bodies, int first, int count) {
+        var part = new CompactBatchBuilder(EMPTY, source.bornHost());
+        ByteBuffer bytes = source.bytes();
+        for (int i = first; i < first + count; i++) {
+            cursor.moveTo(i);
+            part.add(bodies.slice(cursor.bodyPosition(), cursor.bodyLength()));
+            if (source.hasAttributes()) {
+                part.attributes.writeLengthPrefixed(bytes, cursor.propertiesPosition(), cursor.propertiesLength());
+                part.attributes.writeLengthPrefixed(
+                        bytes, cursor.systemPropertiesPosition(), cursor.systemPropertiesLength());
+            }
+        }
+        part.hasAttributes = source.hasAttributes();
+        part.hasMessageGroups = source.hasMessageGroups();
+        var header = new HeaderFields(
+                source.queueId(),
+                source.producerId(),
+                source.sequence(),
+                source.bornMillis(),
+                source.messageIdSeconds(),
+                source.messageIdCounter() + first);
+        ByteBuffer slice = part.seal(header, source.codec()).toByteBuffer();
+        CompactBatch.writeTimestampAndTopicId(slice.array(), 0, source.timestampMillis(), source.topicId());
+        return slice;
+    }
+
+    /**
      * Returns whether a message with the given delivery time can be added to this batch. Delayed messages in one batch
      * must be due within one second of each other, and cannot be mixed with transactional messages.
      */
@@ -350,6 +383,13 @@ public final class CompactBatchBuilder {
         void writeLengthPrefixed(ProtoBuffer content) {
             writeVarint(content.size);
             writeRaw(content.bytes, content.size);
+        }
+
+        void writeLengthPrefixed(ByteBuffer source, int position, int length) {
+            writeVarint(length);
+            ensureCapacity(length);
+            source.get(position, bytes, size, length);
+            size += length;
         }
 
         void writeRaw(byte[] source, int length) {
