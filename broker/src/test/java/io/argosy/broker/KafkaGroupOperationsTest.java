@@ -24,6 +24,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
@@ -297,7 +298,7 @@ final class KafkaGroupOperationsTest {
             leave(kafka, name, joinAndSync(kafka, name));
         }
         var state = cluster.broker(1).leader().state();
-        var backlogs = new TopicBacklogs(state, group -> !group.equals(name), () -> 0);
+        var backlogs = new TopicBacklogs(state, group -> !group.equals(name), InstantSource.system(), () -> 0);
         var topic = state.topics().topic("orders").orElseThrow();
 
         assertThat(admin.describeGroup(describe).getQueues(0).getNoCommittedOffset())

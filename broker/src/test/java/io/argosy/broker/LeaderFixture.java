@@ -182,7 +182,8 @@ public final class LeaderFixture {
 
     /** Returns the space monitor for a log of the given capacity. */
     public SpaceMonitor spaceMonitor(LogCapacity capacity, Predicate<String> expired) {
-        return new SpaceMonitor(raft, state, new TopicBacklogs(state, expired, () -> 0), capacity);
+        return new SpaceMonitor(
+                raft, state, new TopicBacklogs(state, expired, InstantSource.system(), () -> 0), capacity);
     }
 
     public long commit(Command command) {

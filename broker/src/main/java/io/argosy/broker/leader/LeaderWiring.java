@@ -257,7 +257,7 @@ public final class LeaderWiring {
                 },
                 clock,
                 dependencies.nanoClock);
-        backlogs = new TopicBacklogs(state, consumerGroupExpiry::isExpired, dependencies.nanoClock);
+        backlogs = new TopicBacklogs(state, consumerGroupExpiry::isExpired, clock, dependencies.nanoClock);
         purger = new DeletedResourcePurger(
                 state, proposer, () -> leadership.view().isLeader(), clock);
         deletionMonitor = new UnreadDeletionMonitor(

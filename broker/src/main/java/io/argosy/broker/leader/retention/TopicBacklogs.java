@@ -6,8 +6,10 @@ import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -51,6 +53,7 @@ public final class TopicBacklogs {
     private final QueueIndex queues;
     private final ConsumerGroupTable groups;
     private final Predicate<String> isGroupExpired;
+    private final InstantSource clock;
     private final LongSupplier nanoClock;
     private final Map<Integer, BacklogMeter> meters = new ConcurrentHashMap<>();
 
@@ -62,14 +65,23 @@ public final class TopicBacklogs {
      * @param isGroupExpired tests whether a consumer group is unused, so that nothing is retained for it
      * @param nanoClock a monotonic clock
      */
-    public TopicBacklogs(ReplicatedState state, Predicate<String> isGroupExpired, LongSupplier nanoClock) {
+    public TopicBacklogs(
+            ReplicatedState state, Predicate<String> isGroupExpired, InstantSource clock, LongSupplier nanoClock) {
         this.features = state.features();
         this.topics = state.topics();
         this.queues = state.queues();
         this.groups = state.consumerGroups();
         this.isGroupExpired = isGroupExpired;
+        this.clock = clock;
         this.nanoClock = nanoClock;
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
+    }
+
+    /** Returns the topic with the retention forever while a grace period still keeps all its messages. */
+    TopicView withCurrentProtection(TopicView topic) {
+        return !topic.keepsAllWhenFull() && topic.retentionAt(clock.millis()).equals(TopicLimits.RETENTION_FOREVER)
+                ? topic.withRetention(TopicLimits.RETENTION_FOREVER)
+                : topic;
     }
 
     /** Measures one topic now. */
@@ -148,6 +160,6 @@ public final class TopicBacklogs {
 
     private TopicBacklog measure(TopicView topic, SlowestOffsets slowest) {
         return meters.computeIfAbsent(topic.topicId(), topicId -> new BacklogMeter(queues, topicId))
-                .measure(topic, slowest, features.isOn(Feature.RESERVES));
+                .measure(withCurrentProtection(topic), slowest, features.isOn(Feature.RESERVES));
     }
 }

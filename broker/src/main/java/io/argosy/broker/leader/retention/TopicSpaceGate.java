@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -90,6 +91,7 @@ public final class TopicSpaceGate implements WriteGate {
         this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, timers);
         this.leading = leading;
         queues.addAppendListener((topicId, queueId, maxOffset) -> topics.topic(topicId)
+                .map(backlogs::withCurrentProtection)
                 .filter(TopicBacklog::hasUndeletableMessages)
                 .ifPresent(topicsWithNewMessages::add));
     }
@@ -114,7 +116,8 @@ public final class TopicSpaceGate implements WriteGate {
         throttle.respond(topicId, sizeBytes, response);
     }
 
-    private Optional<WriteBlockedTopic> writeBlockOf(TopicView topic) {
+    private Optional<WriteBlockedTopic> writeBlockOf(TopicView configured) {
+        TopicView topic = backlogs.withCurrentProtection(configured);
         Measurement last = TopicBacklog.hasUndeletableMessages(topic) ? measurements.get(topic.topicId()) : null;
         return last == null ? Optional.empty() : sendLimits.blockOf(last.backlog.withTopic(topic));
     }
@@ -216,13 +219,13 @@ public final class TopicSpaceGate implements WriteGate {
     }
 
     private void measureAllBacklogs() {
+        Predicate<TopicView> isLimited =
+                topic -> TopicBacklog.hasUndeletableMessages(backlogs.withCurrentProtection(topic));
         measurements
                 .keySet()
-                .removeIf(topicId -> topics.topic(topicId)
-                        .filter(TopicBacklog::hasUndeletableMessages)
-                        .isEmpty());
+                .removeIf(topicId -> topics.topic(topicId).filter(isLimited).isEmpty());
         if (features.isOn(Feature.RESERVES)) {
-            topics.topicsMatching(TopicBacklog::hasUndeletableMessages).forEach(this::measureBacklog);
+            topics.topicsMatching(isLimited).forEach(this::measureBacklog);
         }
         updateLimits();
     }

@@ -2,7 +2,9 @@ package io.argosy.broker.leader.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.BrokerFixtures;
 import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.wire.name.Namespaces;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +20,19 @@ class SendLimitsTest extends SpaceFixture {
 
     private Optional<Cause> blockOf(Topic topic) {
         return sendLimits().blockOf(topic.backlog()).map(WriteBlockedTopic::cause);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"COMPACT", "COMPACT_DELETE"})
+    void compactedTopicIsRejectedAtItsShareOfReadMessages(CleanupPolicy cleanup) {
+        Topic prices = new Topic("prices", 4499, 0);
+        prices.compaction = BrokerFixtures.cleanupPolicy(cleanup);
+        assertThat(blockOf(prices)).isEmpty();
+
+        prices.readBytes++;
+
+        assertThat(sendLimits().blockOf(prices.backlog()).orElseThrow().reason())
+                .contains("it is compacted");
     }
 
     @ParameterizedTest

@@ -43,6 +43,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -71,7 +72,8 @@ class TopicBacklogsTest {
     private final Set<String> expiredGroups = new HashSet<>();
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final ReplicatedState state = ReplicatedState.of(store);
-    private final TopicBacklogs backlogs = new TopicBacklogs(state, expiredGroups::contains, () -> 0);
+    private final TopicBacklogs backlogs =
+            new TopicBacklogs(state, expiredGroups::contains, InstantSource.system(), () -> 0);
     private long now = 1_700_000_000_000L;
 
     @BeforeEach
@@ -330,7 +332,8 @@ class TopicBacklogsTest {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
         leader.commit(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
-        TopicBacklogs measured = new TopicBacklogs(leader.state, expiredGroups::contains, () -> 0);
+        TopicBacklogs measured =
+                new TopicBacklogs(leader.state, expiredGroups::contains, InstantSource.system(), () -> 0);
         leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
         long bytes = measured.measureAll().get(0).unreadBytes();
 
@@ -373,7 +376,7 @@ class TopicBacklogsTest {
         raiseFeatureLevel();
         long[] nanos = {0, 0};
         LongSupplier clock = () -> nanos[0] += nanos[1];
-        TopicBacklogs timed = new TopicBacklogs(state, expiredGroups::contains, clock);
+        TopicBacklogs timed = new TopicBacklogs(state, expiredGroups::contains, InstantSource.system(), clock);
         assertThat(timed.recentBacklogs()).isNotSameAs(timed.recentBacklogs());
 
         nanos[1] = Duration.ofMillis(100).toNanos();
@@ -395,7 +398,8 @@ class TopicBacklogsTest {
         }
         StateStore otherStore = new InMemoryStateStore();
         ReplicatedState other = ReplicatedState.of(otherStore);
-        TopicBacklogs otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, () -> 0);
+        TopicBacklogs otherBacklogs =
+                new TopicBacklogs(other, expiredGroups::contains, InstantSource.system(), () -> 0);
         for (int round = 0; round < 30; round++) {
             for (int left = random.nextInt(200); left >= 0; left--) {
                 applyRandomEntry(random, 1 + random.nextInt(1 + random.nextInt(topics)));
@@ -413,7 +417,7 @@ class TopicBacklogsTest {
             }
             if (random.nextInt(3) == 0) {
                 other = ReplicatedState.of(otherStore);
-                otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, () -> 0);
+                otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, InstantSource.system(), () -> 0);
             }
             assertThat(otherBacklogs.measureAll()).as("round %d", round).isEqualTo(backlogs.measureAll());
             assertThat(storedTopicLogBytesRows(otherStore))

@@ -15,6 +15,7 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
@@ -23,6 +24,8 @@ import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +40,8 @@ class TopicSpaceGateTest {
     private static final long RESERVE_BYTES = 10L * MESSAGE_BYTES;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final TopicBacklogs backlogs = new TopicBacklogs(leader.state, group -> false, () -> 0);
+    private final TopicBacklogs backlogs = new TopicBacklogs(
+            leader.state, group -> false, () -> Instant.ofEpochMilli(leader.nowMillis.get()), () -> 0);
     private final LogSpaceGate logSpace =
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
     private boolean isLeader = true;
@@ -210,6 +214,27 @@ class TopicSpaceGateTest {
         gate.recheckBlockedTopics();
 
         assertThat(send("ledger", 100)).isEqualTo(4);
+    }
+
+    @Test
+    void topicThatLeavesForeverStaysUndeletableAndLimitedDuringTheGracePeriod() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
+        pool = new StorageLimits(100L * MESSAGE_BYTES, 10L * MESSAGE_BYTES, NamespaceReserves.NONE, true);
+        leader.commit(new DeleteTopic(leader.nowMillis.get(), "ledger"));
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "archive", 1, TopicLimits.RETENTION_FOREVER));
+        var grace = RetentionGracePeriod.forAnHour(leader.nowMillis.get());
+        leader.commit(new ConfigureTopic(
+                leader.nowMillis.get(),
+                "archive",
+                retentionSettings(Optional.empty(), Optional.of(Duration.ofDays(1)))
+                        .withRetentionGracePeriod(grace)));
+
+        assertThat(send("archive", 100)).isEqualTo(60);
+        assertThat(backlogs.backlogOf(topic("archive")).undeletableBytes()).isPositive();
+
+        leader.nowMillis.set(grace.untilMillis());
+        assertThat(sendRejectionReason("archive")).isEmpty();
+        assertThat(backlogs.backlogOf(topic("archive")).undeletableBytes()).isZero();
     }
 
     @Test

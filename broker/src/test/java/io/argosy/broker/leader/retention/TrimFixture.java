@@ -10,6 +10,7 @@ import io.argosy.broker.leader.history.RangeSelector;
 import io.argosy.broker.leader.retention.legacy.UnreadCopySource;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.history.HistoryFile;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -41,7 +42,7 @@ public final class TrimFixture {
     }
 
     static List<TopicBacklog> backlogs(LeaderFixture leader) {
-        return new TopicBacklogs(leader.state, group -> false, () -> 0).measureAll();
+        return new TopicBacklogs(leader.state, group -> false, InstantSource.system(), () -> 0).measureAll();
     }
 
     /** Moves all retained messages to history files, and deletes the log. The pending messages are copied. */
