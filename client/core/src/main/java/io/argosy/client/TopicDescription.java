@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import io.argosy.client.TopicOptions.CleanupPolicy;
 import io.argosy.client.TopicOptions.Permission;
 import io.argosy.client.TopicOptions.WhenFull;
 import io.argosy.client.internal.admin.TopicChangePlanner;
@@ -37,7 +38,38 @@ public record TopicDescription(
         long reserveBytes,
         Optional<Duration> ttl,
         Duration dedupWindow,
-        OptionalLong retentionBytes) {
+        OptionalLong retentionBytes,
+        CleanupPolicy cleanupPolicy) {
+
+    /** Creates the description of a topic that is not compacted. */
+    public TopicDescription(
+            String name,
+            List<String> brokerGroups,
+            int queues,
+            long messages,
+            Duration retention,
+            TopicOptions.Type type,
+            Permission permission,
+            WhenFull whenFull,
+            long reserveBytes,
+            Optional<Duration> ttl,
+            Duration dedupWindow,
+            OptionalLong retentionBytes) {
+        this(
+                name,
+                brokerGroups,
+                queues,
+                messages,
+                retention,
+                type,
+                permission,
+                whenFull,
+                reserveBytes,
+                ttl,
+                dedupWindow,
+                retentionBytes,
+                CleanupPolicy.DELETE);
+    }
 
     /** Creates the description of a topic without a size limit. */
     public TopicDescription(
@@ -139,7 +171,12 @@ public record TopicDescription(
                 topic.getReserveBytes(),
                 Optional.of(Duration.ofMillis(topic.getTtlMillis())).filter(time -> !time.isZero()),
                 Duration.ofMillis(topic.getDedupWindowMillis()),
-                topic.getRetentionBytes() == 0 ? OptionalLong.empty() : OptionalLong.of(topic.getRetentionBytes()));
+                topic.getRetentionBytes() == 0 ? OptionalLong.empty() : OptionalLong.of(topic.getRetentionBytes()),
+                switch (topic.getCompaction().getCleanupPolicy()) {
+                    case CLEANUP_POLICY_DELETE, CLEANUP_POLICY_UNSPECIFIED, UNRECOGNIZED -> CleanupPolicy.DELETE;
+                    case CLEANUP_POLICY_COMPACT -> CleanupPolicy.COMPACT;
+                    case CLEANUP_POLICY_COMPACT_DELETE -> CleanupPolicy.COMPACT_DELETE;
+                });
     }
 
     /**
@@ -161,6 +198,7 @@ public record TopicDescription(
                 reserveBytes,
                 ttl,
                 dedupWindow,
-                retentionBytes);
+                retentionBytes,
+                cleanupPolicy);
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.client;
 
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
@@ -38,6 +39,15 @@ public final class TopicOptions {
         DELETE_OLDEST,
         /** Rejects new messages, and deletes no unconsumed message. */
         REFUSE
+    }
+
+    /** How a topic removes old messages. */
+    public enum CleanupPolicy {
+        /** The retention and the size limit delete the oldest messages. */
+        DELETE,
+        /** Compaction keeps the newest message of each key. The retention and the size limit do not apply. */
+        COMPACT,
+        COMPACT_DELETE
     }
 
     private final AlterTopicRequest request;
@@ -90,6 +100,14 @@ public final class TopicOptions {
     /** Removes the {@link #retentionBytes size limit} of the topic's queues. */
     public TopicOptions noRetentionBytes() {
         return new TopicOptions(request.toBuilder().setRetentionBytes(0));
+    }
+
+    /** Sets how the topic removes old messages. A kind of cleanup that is added to an existing topic begins after one hour. */
+    public TopicOptions cleanupPolicy(CleanupPolicy policy) {
+        return new TopicOptions(request.toBuilder()
+                .setCompaction(CompactionSettings.newBuilder()
+                        .setCleanupPolicy(
+                                io.argosy.proto.v1.CleanupPolicy.valueOf("CLEANUP_POLICY_" + policy.name()))));
     }
 
     /** Sets the kind of messages that the topic accepts. */
@@ -156,7 +174,7 @@ public final class TopicOptions {
             throw new IllegalArgumentException(
                     "a new topic is always readable and writable; use alterTopic to change that");
         }
-        return CreateTopicRequest.newBuilder()
+        var create = CreateTopicRequest.newBuilder()
                 .setName(topic)
                 .setQueueCount(request.getQueueCount())
                 .setRetentionMillis(request.getRetentionMillis())
@@ -165,7 +183,7 @@ public final class TopicOptions {
                 .setWhenFull(request.getWhenFull())
                 .setReserveBytes(request.getReserveBytes())
                 .setTtlMillis(request.getTtlMillis())
-                .setDedupWindowMillis(request.getDedupWindowMillis())
-                .build();
+                .setDedupWindowMillis(request.getDedupWindowMillis());
+        return (request.hasCompaction() ? create.setCompaction(request.getCompaction()) : create).build();
     }
 }

@@ -24,7 +24,7 @@ final class ApplyModel {
 
     private static final JsonNode DEFAULTS = json("""
             {'namespaces': {'reserve': 'none', 'storage': 'none'},
-             'topics': {'type': 'normal', 'retention': '3d', 'retention-bytes': 'none',
+             'topics': {'type': 'normal', 'retention': '3d', 'retention-bytes': 'none', 'cleanup-policy': 'delete',
                         'when-full': 'delete-oldest', 'reserve': 'none',
                         'permission': 'read-write', 'ttl': 'none', 'dedup-window': '10m'},
              'groups': {'attempts': 'default', 'delays': 'default', 'keep-filters': 'default',

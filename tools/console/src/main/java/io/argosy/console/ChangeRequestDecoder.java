@@ -23,6 +23,7 @@ import io.argosy.admin.query.DeletedResource;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.TopicType;
@@ -170,6 +171,7 @@ final class ChangeRequestDecoder {
                 type,
                 ttlMillis,
                 0,
+                CompactionSettings.getDefaultInstance(),
                 false);
     }
 

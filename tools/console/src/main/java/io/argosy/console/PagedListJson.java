@@ -2,6 +2,7 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.AlertThreshold;
 import io.argosy.admin.health.ConsumerGroupHealth;
@@ -103,6 +104,10 @@ final class PagedListJson {
                 .put("name", topic.name())
                 .put("queues", topic.queues())
                 .put("type", topic.firstBrokerGroupRow().type())
+                .put(
+                        "cleanupPolicy",
+                        CompactionOption.CLEANUP_POLICY.format(
+                                topic.firstBrokerGroupRow().topic().settings().getCompaction()))
                 .put(
                         "retentionMillis",
                         TopicRetention.toShownMillis(

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import io.argosy.broker.api.UnsupportedFeatures;
+import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
@@ -16,8 +17,8 @@ import java.util.OptionalInt;
 final class AdminAttributeParser {
 
     /** The attributes that cannot be changed, each with the value that describes Argosy's behavior. */
-    private static final Map<String, String> FIXED_TOPIC_ATTRIBUTES = Map.of(
-            "cleanup.policy", "DELETE", "queue.type", "SimpleCQ", "reserve.time", "-1", "lite.topic.expiration", "-1");
+    private static final Map<String, String> FIXED_TOPIC_ATTRIBUTES =
+            Map.of("queue.type", "SimpleCQ", "reserve.time", "-1", "lite.topic.expiration", "-1");
 
     private static final Map<String, String> FIXED_GROUP_ATTRIBUTES = Map.of("lite.bind.topic", "");
 
@@ -39,23 +40,33 @@ final class AdminAttributeParser {
         }
     }
 
+    /** The settings that a topic's attributes specify. The others are unspecified. */
+    record TopicAttributes(TopicType type, CleanupPolicy cleanup) {}
+
     /**
-     * Returns the topic type that the attributes specify, or the unspecified type.
+     * Reads the attributes of a topic.
      *
      * @param attributes a comma-separated list, such as {@code +message.type=FIFO}
      * @throws RejectedException if any attribute is unsupported
      */
-    static TopicType topicType(String attributes) {
+    static TopicAttributes topicAttributes(String attributes) {
         TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
+        CleanupPolicy cleanup = CleanupPolicy.CLEANUP_POLICY_UNSPECIFIED;
         for (String text : attributes.split(",", -1)) {
             Attribute attribute = Attribute.parse(text.strip());
             if (attribute.name.equals(AdminQueryHandler.TYPE_ATTRIBUTE)) {
                 type = parseTopicType(attribute);
+            } else if (attribute.name.equals(AdminQueryHandler.CLEANUP_ATTRIBUTE)) {
+                cleanup = switch (attribute.isRemoval() ? "DELETE" : attribute.value) {
+                    case "DELETE" -> CleanupPolicy.CLEANUP_POLICY_DELETE;
+                    case "COMPACTION" -> CleanupPolicy.CLEANUP_POLICY_COMPACT;
+                    default -> throw attribute.rejection("the policy is unknown; use DELETE or COMPACTION");
+                };
             } else if (!text.isBlank()) {
                 requireFixedValue(attribute, FIXED_TOPIC_ATTRIBUTES);
             }
         }
-        return type;
+        return new TopicAttributes(type, cleanup);
     }
 
     /**
@@ -101,8 +112,6 @@ final class AdminAttributeParser {
 
     private static String unsupportedAttributeReason(String name) {
         return switch (name) {
-            case "cleanup.policy" ->
-                "compacted topics are not supported; use DELETE, and keep the latest value of each key in a database";
             case "queue.type" -> "all queues accept single messages and batches; omit the attribute";
             case "reserve.time" -> "set the retention period with 'argosy topic alter --retention' instead";
             default ->

@@ -12,18 +12,22 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.proto.v1.TopicPermission;
-import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.GoClientQuirks;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.List;
@@ -53,20 +57,64 @@ record AdminChangeHandler(
         String name = request.stringField("topic");
         int queues = queueCount(request);
         TopicPermission permission = permissionFromBits((int) request.longFieldOr("perm", 6));
-        TopicType type = AdminAttributeParser.topicType(request.stringFieldOr("attributes", ""));
+        var attributes = AdminAttributeParser.topicAttributes(request.stringFieldOr("attributes", ""));
+        var alter = AlterTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(queues)
+                .setType(attributes.type())
+                .setPermission(permission);
+        if (attributes.cleanup() != CleanupPolicy.CLEANUP_POLICY_UNSPECIFIED) {
+            alter.getCompactionBuilder().setCleanupPolicy(attributes.cleanup());
+        }
+        if (!TopicPlacementPolicy.isCompacted(alter.getCompaction())) {
+            createOrAlterTopic(request, alter);
+            return;
+        }
+        // With a cluster name, the tools send the request to every broker group in turn.
+        // Describing the topic first keeps its hosts from users that may not see it.
+        RouteSource routes = adminQueries.routes();
+        Runnable proceed = () -> routes.queuesPerBrokerGroup(name).stream()
+                .map(place -> place.group().name())
+                .filter(host -> !host.equals(adminQueries.brokerName()))
+                .findFirst()
+                .ifPresentOrElse(
+                        host -> request.respond(
+                                RemotingResponseCode.INVALID_REQUEST,
+                                "topic " + name + " is hosted on broker group " + host + ", and a compacted topic "
+                                        + TopicPlacementPolicy.COMPACTED_SINGLE_BROKER_GROUP_REASON
+                                        + "; address one broker with -b instead of -c"),
+                        () -> createOrAlterTopic(request, alter));
+        var describe = DescribeTopicRequest.newBuilder().setName(name).build();
+        AdminQueryHandler.callAdminRpc(
+                request,
+                AdminGrpc.getDescribeTopicMethod(),
+                describe,
+                any -> routes.runWhenRouteIsFresh(name, proceed));
+    }
+
+    private void createOrAlterTopic(RemotingRequest request, AlterTopicRequest.Builder alter) {
+        String name = alter.getName();
+        int queues = alter.getQueueCount();
         var create = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(queues)
-                .setType(type);
+                .setType(alter.getType());
+        if (alter.hasCompaction()) {
+            create.setCompaction(alter.getCompaction());
+        }
         Runnable respond = () -> registrationWaiter.whenRegistered(name, queues, request::respondOk);
         submitChange(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
             boolean isNew = created.getStatus().getCode() == ADMIN_CODE_OK;
-            if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
+            if (isNew && alter.getPermission() == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
                 respond.run();
                 return;
             }
-            var alter = AlterTopicRequest.newBuilder().setName(name).setType(type);
-            alter.setQueueCount(isNew ? 0 : queues).setPermission(permission);
+            // RocketMQ has one name for compact and compact,delete, and tools write back the attributes that they read.
+            if (TopicPlacementPolicy.isCompacted(alter.getCompaction())
+                    && TopicPlacementPolicy.isCompacted(created.getTopic().getCompaction())) {
+                alter.clearCompaction();
+            }
+            alter.setQueueCount(isNew ? 0 : queues);
             submitChange(
                     request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> respond.run());
         });

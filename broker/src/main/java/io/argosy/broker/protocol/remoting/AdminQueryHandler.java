@@ -21,6 +21,7 @@ import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -49,6 +50,8 @@ record AdminQueryHandler(
 
     /** The name of the RocketMQ topic attribute that holds the topic's type, such as FIFO. */
     static final String TYPE_ATTRIBUTE = "message.type";
+
+    static final String CLEANUP_ATTRIBUTE = "cleanup.policy";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -95,7 +98,10 @@ record AdminQueryHandler(
             case TOPIC_PERMISSION_READ -> 4;
             case TOPIC_PERMISSION_READ_WRITE, TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 6;
         };
-        return "{\"attributes\":{" + RemotingJson.quoted(TYPE_ATTRIBUTE) + ':'
+        String cleanup = TopicPlacementPolicy.isCompacted(topic.getCompaction())
+                ? RemotingJson.quoted(CLEANUP_ATTRIBUTE) + ":\"COMPACTION\","
+                : "";
+        return "{\"attributes\":{" + cleanup + RemotingJson.quoted(TYPE_ATTRIBUTE) + ':'
                 + RemotingJson.quoted(type)
                 + "},\"order\":false,\"perm\":" + permission + ",\"readQueueNums\":" + topic.getQueueCount()
                 + ",\"topicFilterType\":\"SINGLE_TAG\",\"topicName\":" + RemotingJson.quoted(topic.getName())

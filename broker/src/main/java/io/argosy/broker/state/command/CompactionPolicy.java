@@ -5,6 +5,7 @@ import io.argosy.wire.protocol.TopicRetention;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.StringJoiner;
 
 /**
  * The cleanup policy and the compaction settings of a topic, from feature level 21 on. In a command, an empty value means
@@ -112,6 +113,18 @@ public record CompactionPolicy(
                 givenMinLagMillis.orElse(0L),
                 maxLagMillis(),
                 dirtyRatio());
+    }
+
+    /** Lists the given values, for {@code argosy log dump}. */
+    @Override
+    public String toString() {
+        var text = new StringJoiner(", ", "[", "]");
+        givenCleanup.ifPresent(value -> text.add("cleanup=" + value));
+        givenDeleteRetentionMillis.ifPresent(value -> text.add("deleteRetentionMillis=" + value));
+        givenMinLagMillis.ifPresent(value -> text.add("minLagMillis=" + value));
+        givenMaxLagMillis.ifPresent(value -> text.add("maxLagMillis=" + value));
+        givenDirtyRatio.ifPresent(value -> text.add("dirtyRatio=" + value));
+        return text.toString();
     }
 
     /** Encodes an empty cleanup policy as 0, and the other empty values as -1. */

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.DescribeGroupRequest;
@@ -84,6 +85,7 @@ class AdminQueryHandlerTest {
 
         volatile long queueMaxOffset;
         volatile TopicType createdTopicType = TopicType.UNRECOGNIZED;
+        volatile CompactionSettings createdCompaction = CompactionSettings.getDefaultInstance();
 
         /** A page for each client. */
         @Override
@@ -139,7 +141,10 @@ class AdminQueryHandlerTest {
             respond(
                     call,
                     DescribeTopicResponse.newBuilder()
-                            .setTopic(TopicInfo.newBuilder().setName("t").setType(createdTopicType))
+                            .setTopic(TopicInfo.newBuilder()
+                                    .setName("t")
+                                    .setType(createdTopicType)
+                                    .setCompaction(createdCompaction))
                             .addQueues(QueueInfo.newBuilder().setMaxOffset(queueMaxOffset))
                             .build());
         }
@@ -147,6 +152,7 @@ class AdminQueryHandlerTest {
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
             createdTopicType = request.getType();
+            createdCompaction = request.getCompaction();
             respond(call, CreateTopicResponse.getDefaultInstance());
         }
     }
@@ -234,6 +240,24 @@ class AdminQueryHandlerTest {
         assertThat(groups.getObject("paused").toStringMap())
                 .containsEntry("retryMaxTimes", "16")
                 .containsEntry("consumeEnable", "false");
+    }
+
+    @Test
+    void compactedTopicIsCreatedOnlyIfNoOtherBrokerGroupHostsIt() throws Exception {
+        server.otherGroups = List.of(brokerGroup("other", true));
+        admin.createdTopicType = TopicType.TOPIC_TYPE_NORMAL;
+        String compaction = "+cleanup.policy=COMPACTION";
+        assertThat(adminClient
+                        .call(17, Map.of("topic", "elsewhere", "attributes", compaction), "")
+                        .remark())
+                .contains("broker group other", "-b");
+        assertThat(admin.createdCompaction).isEqualTo(CompactionSettings.getDefaultInstance());
+
+        adminClient.call(17, Map.of("topic", "t", "attributes", compaction), "");
+        assertThat(json(adminClient.call(351, Map.of("topic", "t"), ""))
+                        .getObject("attributes")
+                        .toStringMap())
+                .containsEntry("cleanup.policy", "COMPACTION");
     }
 
     @Test

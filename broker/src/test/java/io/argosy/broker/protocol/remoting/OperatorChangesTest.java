@@ -257,7 +257,7 @@ class OperatorChangesTest {
                 "+message.type=fifo", "NORMAL, FIFO",
                 "+message.type", "NORMAL, FIFO",
                 "+mesage.type=FIFO", "spelling",
-                "+cleanup.policy=COMPACTION", "compact",
+                "+cleanup.policy=compact", "DELETE or COMPACTION",
                 "+lite.topic.expiration=60", "tags",
                 "+reserve.time=24", "--retention",
                 "-other", "spelling");

@@ -1,5 +1,7 @@
 package io.argosy.wire.protocol;
 
+import io.argosy.proto.v1.CleanupPolicy;
+import io.argosy.proto.v1.CompactionSettings;
 import java.time.Duration;
 
 /**
@@ -20,8 +22,21 @@ public final class SettingDefaults {
     /** The uncompacted part of a compacted topic that starts a pass. */
     public static final double DIRTY_RATIO = 0.5;
 
+    public static final CompactionSettings COMPACTION = CompactionSettings.newBuilder()
+            .setCleanupPolicy(CleanupPolicy.CLEANUP_POLICY_DELETE)
+            .setDeleteRetentionMillis(DELETE_RETENTION.toMillis())
+            .setMinLagMillis(0)
+            .setMaxLagMillis(COMPACTION_LAG_UNLIMITED)
+            .setMinDirtyRatio(DIRTY_RATIO)
+            .build();
+
     /** The default and highest priority factor: every receive takes the most urgent messages. */
     public static final int PRIORITY_FACTOR_STRICT = 100;
 
     private SettingDefaults() {}
+
+    /** Returns the settings with the default for each absent value. */
+    public static CompactionSettings withDefaults(CompactionSettings settings) {
+        return COMPACTION.toBuilder().mergeFrom(settings).build();
+    }
 }

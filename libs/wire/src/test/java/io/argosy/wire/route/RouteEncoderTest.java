@@ -2,6 +2,7 @@ package io.argosy.wire.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.AddressScheme;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Endpoints;
@@ -46,6 +47,14 @@ final class RouteEncoderTest {
 
             @Override
             public List<TopicQueues> queuesPerBrokerGroup(String topic) {
+                if (topic.equals("compacted")) {
+                    return List.of(TopicQueues.of(
+                            group,
+                            TopicRoute.newBuilder()
+                                    .setQueueCount(3)
+                                    .setCompacted(true)
+                                    .build()));
+                }
                 return topic.equals("t") ? List.of(new TopicQueues(group, 3, List.of(MessageType.NORMAL))) : List.of();
             }
         });
@@ -71,6 +80,17 @@ final class RouteEncoderTest {
      * They try the next queue after a failure, and choose that of a message group by its number, which must stay the
      * same.
      */
+    @Test
+    void onlyTheRouteOfACompactedTopicHasItsFlag() {
+        RouteEncoder encoder = encoder(Optional.of(1), Optional.empty());
+        Resource compacted = Resource.newBuilder().setName("compacted").build();
+
+        assertThat(CompactedRouteFlag.isSet(encoder.queryRoute(compacted, "", GrpcClientType.ARGOSY)))
+                .isTrue();
+        assertThat(CompactedRouteFlag.isSet(encoder.queryRoute(TOPIC, "", GrpcClientType.ARGOSY)))
+                .isFalse();
+    }
+
     @Test
     void dotnetRouteListsConsecutiveQueuesOnDifferentReplicas() {
         List<MessageQueue> queues = encoder(Optional.of(2), Optional.empty())

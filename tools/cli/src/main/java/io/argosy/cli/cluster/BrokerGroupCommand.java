@@ -119,7 +119,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                 "Stops routing new messages and new topics to a broker group, so that consumers can empty"
                         + " it before you remove it.",
                 "If a topic is hosted only on this broker group, the command first adds queues for the"
-                        + " topic on another broker group. FIFO topics and pinned topics cannot be moved this way."
+                        + " topic on another broker group. FIFO, compacted and pinned topics cannot be moved this way."
             },
             footer = "argosy broker-group drain g2")
     static final class Drain extends StageChangeCommand {

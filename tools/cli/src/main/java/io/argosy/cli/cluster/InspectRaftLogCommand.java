@@ -9,6 +9,7 @@ import io.argosy.admin.format.TextFormatting;
 import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
@@ -35,6 +36,7 @@ import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.StoreConsumerFilters;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
@@ -58,6 +60,7 @@ import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.SegmentDump;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.protocol.TopicRetention;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -218,15 +221,19 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     if (ExtendTopicToBrokerGroup.isEncodedIn(payload)) {
                         ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);
                         body.put("topic", spread.name());
-                        yield spread.name() + " " + spread.settings() + " readers="
+                        yield spread.name() + " " + describe(spread.settings()) + " readers="
                                 + spread.subscribers().size();
                     }
                     CreateTopic topic = CreateTopic.decode(payload);
                     body.put("topic", topic.name())
                             .put("queues", topic.queueCount())
-                            .put("retentionMillis", topic.retention().toMillis());
+                            .put(
+                                    "retentionMillis",
+                                    TopicRetention.toShownMillis(
+                                            topic.retention().toMillis()));
                     yield topic.name() + " queues=" + topic.queueCount() + " retention="
-                            + Durations.format(topic.retention());
+                            + Durations.format(topic.retention())
+                            + (topic.compaction().equals(CompactionPolicy.NONE) ? "" : " " + topic.compaction());
                 }
                 case DELETE_TOPIC -> {
                     DeleteTopic topic = DeleteTopic.decode(payload);
@@ -255,7 +262,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     }
                     ConfigureTopic change = ConfigureTopic.decode(payload);
                     body.put("topic", change.name());
-                    yield change.name() + " " + change.settings();
+                    yield change.name() + " " + describe(change.settings());
                 }
                 case RELEASE -> {
                     ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
@@ -429,6 +436,10 @@ public final class InspectRaftLogCommand extends ParentCommand {
             return conditions.get(0) instanceof PendingReleaseCondition.Time due
                     ? "from " + Instant.ofEpochMilli(due.millis()) + " on: "
                     : "once its transaction is committed: ";
+        }
+
+        private static String describe(TopicSettings settings) {
+            return settings.toString().replace(TopicRetention.FOREVER.toString(), "forever");
         }
 
         private String describePublish(ObjectNode body, List<MessageEntry> multi) {

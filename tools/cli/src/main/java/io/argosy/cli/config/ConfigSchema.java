@@ -1,5 +1,6 @@
 package io.argosy.cli.config;
 
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -130,6 +131,9 @@ final class ConfigSchema {
                     topic -> topic.settings().getReserveBytes(),
                     AlterTopicRequest.Builder::setReserveBytes));
 
+    static final Setting<TopicState, AlterTopicRequest.Builder, String> CLEANUP_POLICY_SETTING =
+            compactionSetting(CompactionOption.CLEANUP_POLICY);
+
     static final Section<TopicState, AlterTopicRequest.Builder> TOPICS = new Section<>(
             "topics",
             "topic",
@@ -151,6 +155,11 @@ final class ConfigSchema {
                                     ValueType.SIZE_LIMIT,
                                     topic -> topic.settings().getRetentionBytes(),
                                     AlterTopicRequest.Builder::setRetentionBytes)),
+                    CLEANUP_POLICY_SETTING,
+                    compactionSetting(CompactionOption.DELETE_RETENTION),
+                    compactionSetting(CompactionOption.MIN_COMPACTION_LAG),
+                    compactionSetting(CompactionOption.MAX_COMPACTION_LAG),
+                    compactionSetting(CompactionOption.MIN_DIRTY_RATIO),
                     Setting.of(
                             "when-full",
                             ValueType.oneOf(WhenFull.class, "WHEN_FULL_"),
@@ -295,6 +304,16 @@ final class ConfigSchema {
     static final List<String> SECTION_KEYS = SECTIONS.stream().map(Section::key).toList();
 
     private ConfigSchema() {}
+
+    private static Setting<TopicState, AlterTopicRequest.Builder, String> compactionSetting(CompactionOption option) {
+        return Setting.requiringFeature(
+                Feature.HISTORY_FILES,
+                Setting.of(
+                        option.key(),
+                        ValueType.of(option),
+                        topic -> option.format(topic.settings().getCompaction()),
+                        (request, text) -> request.mergeCompaction(option.parse(text))));
+    }
 
     /** Returns whether any of the sections is stored in the cluster-wide settings, which only a superuser can read. */
     static boolean needsClusterSettings(List<String> keys) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.DescribeCurrentUser;
@@ -14,7 +15,9 @@ import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 
 /**
@@ -98,6 +101,11 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
             if (ResourceNames.creatableBySend(name)) {
                 ObjectNode values = ConfigSchema.TOPICS.export(topic);
                 values.remove(ConfigSchema.BROKER_GROUP_COUNT_SETTING.name());
+                if (SettingDefaults.withDefaults(topic.settings().getCompaction())
+                        .equals(SettingDefaults.COMPACTION)) {
+                    EnumSet.complementOf(EnumSet.of(CompactionOption.CLEANUP_POLICY))
+                            .forEach(unused -> values.remove(unused.key()));
+                }
                 if (cluster.brokerGroups().size() == 1) {
                     // The cluster has only one broker group, so leave its name out of the exported topic. The file can
                     // then be applied to a cluster whose broker group has another name.

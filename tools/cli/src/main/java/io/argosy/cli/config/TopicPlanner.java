@@ -9,6 +9,7 @@ import static io.argosy.cli.config.ConfigSchema.TOPIC_TYPE_SETTING;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.Sleeper;
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -20,12 +21,14 @@ import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +168,12 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 return Optional.of(TopicChangePlanner.SAME_LEVELS_REASON + ": specify queues");
             }
         }
+        CompactionSettings cleanup = desired.get(ConfigSchema.CLEANUP_POLICY_SETTING)
+                .map(policy -> CompactionOption.CLEANUP_POLICY.parse(policy.value()))
+                .orElse(current.settings().getCompaction());
+        if (hosts.size() > 1 && TopicPlacementPolicy.isCompacted(cleanup)) {
+            return Optional.of("a compacted topic " + TopicPlacementPolicy.COMPACTED_SINGLE_BROKER_GROUP_REASON);
+        }
         return brokerGroupsProblem(desired, current, hosts)
                 .or(() -> expansionProblem(type, current, hosts))
                 .or(() -> queues.flatMap(count -> queueCountError(count, type, current, hosts)));
@@ -202,8 +211,10 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                     "the type cannot change to or from priority while broker groups are added; apply one change at a time");
         }
         return current.exists() && !added.isEmpty()
-                ? TopicBrokerGroupSpreader.reasonNotToSpread(
-                        current.settings().toBuilder().setType(type).build())
+                ? TopicBrokerGroupSpreader.reasonNotToSpread(current.settings().toBuilder()
+                        .setType(type)
+                        .clearCompaction()
+                        .build())
                 : Optional.empty();
     }
 

@@ -101,6 +101,7 @@ record TopicUpdate(
         if (alter.hasRetentionBytes()) {
             like.setRetentionBytes(alter.getRetentionBytes());
         }
+        like.mergeCompaction(alter.getCompaction());
         if (alter.hasReserveBytes()) {
             like.setReserveBytes(alter.getReserveBytes());
         }
@@ -174,6 +175,7 @@ record TopicUpdate(
                         settings.getType(),
                         settings.getTtlMillis(),
                         settings.getDedupWindowMillis(),
+                        settings.getCompaction(),
                         true),
                 hostingBrokerGroups);
     }

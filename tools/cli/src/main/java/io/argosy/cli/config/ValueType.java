@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.SizeLimits;
@@ -103,6 +104,11 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
         return scalar(
                 text -> parser.apply(List.of(text.equalsIgnoreCase(former) ? word : text)),
                 formatter.andThen(node -> node.asText().equals(word) ? TextNode.valueOf(former) : node));
+    }
+
+    /** Returns the type of a compaction setting, stored as the text that an export has. */
+    static ValueType<String> of(CompactionOption option) {
+        return scalar(text -> option.format(option.parse(text)), TextNode::valueOf);
     }
 
     static ValueType<Integer> integerInRange(int min, int max) {

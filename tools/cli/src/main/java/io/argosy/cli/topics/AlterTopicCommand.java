@@ -53,8 +53,9 @@ final class AlterTopicCommand extends ClusterChangeCommand {
 
     @Option(
             names = "--immediately",
-            description = "Apply a shorter --retention or a lower --retention-bytes immediately instead of after one"
-                    + " hour. Messages that are deleted as a result cannot be restored")
+            description =
+                    "Apply a shorter --retention, a lower --retention-bytes or another --cleanup-policy"
+                            + " immediately instead of after one hour. Messages that are deleted as a result cannot be restored")
     private boolean immediately;
 
     @Option(
@@ -99,6 +100,9 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     @Mixin
     private final MessagePolicyOptions messages = new MessagePolicyOptions();
 
+    @Mixin
+    private final CompactionOptions compaction = new CompactionOptions();
+
     @Override
     protected ClusterChange change() {
         var settings = AlterTopicRequest.newBuilder()
@@ -110,6 +114,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
         reserve.bytes().ifPresent(settings::setReserveBytes);
         messages.ttlMillis().ifPresent(settings::setTtlMillis);
         messages.dedupWindowMillis().ifPresent(settings::setDedupWindowMillis);
+        compaction.settings().ifPresent(settings::setCompaction);
         return AlterTopic.of(name, settings, queues, retention, immediately);
     }
 }

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
             "Adds queues for a topic to every broker group that does not host it yet. Existing messages are not"
                     + " moved.",
             "Consumer groups of the topic receive all messages in the new queues. FIFO topics cannot be spread,"
-                    + " nor can topics that a Kafka client has pinned.",
+                    + " nor can compacted topics or topics that a Kafka client has pinned.",
             "RocketMQ gRPC clients may store a retried send twice if the topic spans several broker groups.",
             "All broker groups must be reachable. Exits with code 5 if the command succeeded only in"
                     + " part. In that case, run the command again."
@@ -109,6 +109,8 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
                 connection.printNote(
                         "note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
+            } else if (TopicPlacementPolicy.isCompacted(settings.getCompaction())) {
+                connection.printNote("note: topic " + settings.getName() + " was not spread, because it is compacted");
             } else if (settings.getPinned()) {
                 connection.printNote("note: " + TopicPlacementPolicy.pinnedTopicText(settings.getName()));
             }

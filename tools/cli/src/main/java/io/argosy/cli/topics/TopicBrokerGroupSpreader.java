@@ -38,6 +38,10 @@ public final class TopicBrokerGroupSpreader {
             return Optional.of("topic " + topic.getName() + " is of type fifo, and "
                     + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
         }
+        if (TopicPlacementPolicy.isCompacted(topic.getCompaction())) {
+            return Optional.of("topic " + topic.getName() + " is compacted, and "
+                    + TopicPlacementPolicy.COMPACTED_SINGLE_BROKER_GROUP_REASON);
+        }
         if (topic.getPinned()) {
             return Optional.of(TopicPlacementPolicy.pinnedTopicText(topic.getName()));
         }

@@ -13,8 +13,10 @@ import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
 import io.argosy.client.internal.admin.TopicChangePlanner;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -46,6 +48,7 @@ public final class TopicCommand extends ParentCommand {
             footer = {
                 "argosy topic create orders --queues 8 --retention 7d",
                 "argosy topic create payments --type fifo",
+                "argosy topic create prices --cleanup-policy compact",
                 "argosy topic create jobs --type priority --queues 3 --ttl 1h"
             })
     static final class Create extends ClusterChangeCommand {
@@ -95,6 +98,9 @@ public final class TopicCommand extends ParentCommand {
         @Mixin
         private final MessagePolicyOptions messages = new MessagePolicyOptions();
 
+        @Mixin
+        private final CompactionOptions compaction = new CompactionOptions();
+
         @Option(
                 names = "--type",
                 paramLabel = "TYPE",
@@ -123,6 +129,7 @@ public final class TopicCommand extends ParentCommand {
                     type,
                     messages.ttlMillis().orElse(0L),
                     messages.dedupWindowMillis().orElse(0L),
+                    compaction.settings().orElse(CompactionSettings.getDefaultInstance()),
                     ifNotExists);
         }
     }
@@ -152,6 +159,10 @@ public final class TopicCommand extends ParentCommand {
                     () -> TerminalTable.render(ListTopics.FIELDS, found.topic().rows())
                             + System.lineSeparator()
                             + TerminalTable.render(DescribeTopic.USAGE_FIELDS, found.usageRows())
+                            + found.compaction()
+                                    .map(state -> System.lineSeparator()
+                                            + TerminalTable.render(DescribeTopic.COMPACTION_FIELDS, List.of(state)))
+                                    .orElse("")
                             + ListTopicsCommand.formatLogUsageTable(found.logUsages())
                             + System.lineSeparator()
                             + TerminalTable.render(DescribeTopic.QUEUE_FIELDS, found.queues()));

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CompactionPolicy;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchBuilder;
@@ -23,6 +27,7 @@ import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.protocol.TopicRetention;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -51,6 +56,18 @@ final class LogDumpTest {
             assertThat(item.path("topic").asText()).isEqualTo("orders");
             assertThat(item.path("queues").asInt()).isEqualTo(7);
         });
+    }
+
+    @Test
+    void foreverAndCompactionAreShownByName() throws IOException {
+        writeLog(new ConfigureTopic(
+                1,
+                "prices",
+                TopicSettings.PIN
+                        .withRetention(TopicRetention.FOREVER)
+                        .withCompaction(CompactionPolicy.of(CleanupPolicy.COMPACT, 5, 6, 7, 0.25))));
+
+        dump().assertSucceeded().assertOutContains("forever", "cleanup=COMPACT", "minLagMillis=6");
     }
 
     @Test

@@ -121,6 +121,7 @@ final class ApplyCommandTest {
                     type: fifo
                     retention: 3d
                     retention-bytes: none
+                    cleanup-policy: delete
                     when-full: delete-oldest
                     reserve: none
                     permission: read
@@ -134,6 +135,7 @@ final class ApplyCommandTest {
                     type: normal
                     retention: 7d
                     retention-bytes: none
+                    cleanup-policy: delete
                     when-full: refuse
                     reserve: 2MiB
                     permission: read-write

@@ -43,7 +43,7 @@ final class RetentionSettingsTest extends ClusterPerClass {
     @Test
     void settingsSurviveSpreadingAndUndeleting() throws IOException {
         runOk("topic create ledger --retention forever --retention-bytes 1.5KiB")
-                .assertOutContains("forever", "1536B");
+                .assertOutContains("forever", "1536B", "refuse");
         runOk("topic spread ledger");
         runOk("topic delete ledger --yes");
         runOk("topic undelete ledger");
@@ -143,6 +143,10 @@ final class RetentionSettingsTest extends ClusterPerClass {
             admin.createTopic("java", new TopicOptions().retainForever().retentionBytes(4096));
             assertThat(admin.describeTopic("java").orElseThrow().retentionBytes())
                     .hasValue(4096);
+
+            admin.createTopic("table", new TopicOptions().cleanupPolicy(TopicOptions.CleanupPolicy.COMPACT_DELETE));
+            assertThat(admin.describeTopic("table").orElseThrow().cleanupPolicy())
+                    .isEqualTo(TopicOptions.CleanupPolicy.COMPACT_DELETE);
 
             admin.alterTopic("java", new TopicOptions().noRetentionBytes());
             assertThat(admin.describeTopic("java").orElseThrow().retentionBytes())

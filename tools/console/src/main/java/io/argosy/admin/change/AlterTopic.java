@@ -14,6 +14,7 @@ import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;
+import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ShellQuoting;
@@ -58,10 +59,13 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         CommandFailure.throwUsageErrorIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
                 "nothing to change: specify --retention, --retention-bytes, --when-full, --reserve, --queues, --type,"
-                        + " --ttl, --dedup-window, --unpin or --permission");
+                        + " --ttl, --dedup-window, --cleanup-policy or another compaction setting, --unpin or --permission");
         CommandFailure.throwUsageErrorIf(
-                immediately && retention == null && !request.hasRetentionBytes(),
-                "--immediately requires --retention or --retention-bytes");
+                immediately
+                        && retention == null
+                        && !request.hasRetentionBytes()
+                        && request.getCompaction().getCleanupPolicy() == CleanupPolicy.CLEANUP_POLICY_UNSPECIFIED,
+                "--immediately requires --retention, --retention-bytes or --cleanup-policy");
         return new AlterTopic(request.setName(name).setAtOnce(immediately).build(), queues.startsWith("+"));
     }
 
@@ -87,10 +91,12 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         var responses = replies.stream().map(GroupResult::response).toList();
         List<String> notes =
                 new ArrayList<>(SmallReserveWarning.warningsFor(request.getName(), request.getReserveBytes()));
-        if (request.getRetentionMillis() != 0) {
+        notes.addAll(CompactionNotes.afterChange(request, after.newestSettings()));
+        boolean appliesRetention = CompactionNotes.appliesRetention(after.newestSettings());
+        if (appliesRetention && request.getRetentionMillis() != 0) {
             notes.addAll(shortenedRetentionNotes(responses));
         }
-        if (request.hasRetentionBytes()) {
+        if (appliesRetention && request.hasRetentionBytes()) {
             loweredSizeLimitNote(responses).ifPresent(notes::add);
         }
         replies.stream()

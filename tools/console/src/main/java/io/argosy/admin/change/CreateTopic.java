@@ -12,12 +12,14 @@ import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +38,7 @@ public record CreateTopic(
         TopicType type,
         long ttlMillis,
         long dedupWindowMillis,
+        CompactionSettings compaction,
         boolean ifNotExists)
         implements ClusterChange {
 
@@ -85,6 +88,7 @@ public record CreateTopic(
             TopicRouteWaiter.awaitRoute(admin.config(), name, part);
         }
         List<String> notes = new ArrayList<>(SmallReserveWarning.warningsFor(name, reserveBytes));
+        notes.addAll(CompactionNotes.unusedRetention(topic.newestSettings(), retention != null || retentionBytes != 0));
         List<Group> all = fanOut.hasGroupSelection() ? BrokerGroupChooser.availableGroups(admin.groups()) : candidates;
         notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, fanOut.availableGroups(all), List.of(name)));
         return ChangeResult.of(topic, notes);
@@ -99,6 +103,10 @@ public record CreateTopic(
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
         CommandFailure.rejectIfPresent(
                 fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
+        boolean compacted = TopicPlacementPolicy.isCompacted(compaction);
+        CommandFailure.rejectIfPresent(
+                compacted && count > 1,
+                "a compacted topic " + TopicPlacementPolicy.COMPACTED_SINGLE_BROKER_GROUP_REASON);
         boolean priority = type == TopicType.TOPIC_TYPE_PRIORITY;
         CommandFailure.throwUsageErrorIf(
                 priority && count > 1 && queueCount == null,
@@ -120,11 +128,13 @@ public record CreateTopic(
         }
         List<Group> takers = BrokerGroupChooser.candidatesForTopic(
                 name, found.stream().map(GroupResult::group).toList());
-        if (fifo || takers.size() < count) {
+        if (fifo || compacted || takers.size() < count) {
             fanOut.requireAllAvailable(
                     fifo
                             ? "may already have the topic, and a FIFO topic in two broker groups would lose its ordering"
-                            : "too few other broker groups are available");
+                            : compacted
+                                    ? "may already have the topic, and a compacted topic must be in one broker group"
+                                    : "too few other broker groups are available");
         }
         CommandFailure.rejectIfPresent(
                 takers.size() < count,
@@ -145,6 +155,9 @@ public record CreateTopic(
                 .setDedupWindowMillis(dedupWindowMillis)
                 .setType(type);
         Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
+        if (!compaction.equals(CompactionSettings.getDefaultInstance())) {
+            request.setCompaction(compaction);
+        }
         return request.build();
     }
 

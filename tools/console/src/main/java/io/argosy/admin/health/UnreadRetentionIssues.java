@@ -89,8 +89,8 @@ public final class UnreadRetentionIssues {
         String description = switch (risk.getConsequence()) {
             case CONSEQUENCE_REJECTS_SENDS ->
                 risk.getKeepsForever()
-                        ? "keeps its messages forever, and will reject new ones when its share is full (" + amounts
-                                + ")."
+                        ? describeKeeping(risk.getCompacted()) + ", and will reject new ones when its share is full ("
+                                + amounts + ")."
                         : "will reject new messages when its reserve is full, or its share if it has no reserve ("
                                 + amounts + ").";
             case CONSEQUENCE_BLOCKS_TRIM ->
@@ -118,6 +118,10 @@ public final class UnreadRetentionIssues {
                                 + truncateCommand(risk.getTopic())
                         : reader + space,
                 riskDetails(risk));
+    }
+
+    private static String describeKeeping(boolean compacted) {
+        return compacted ? "is compacted" : "keeps its messages forever";
     }
 
     private static HealthIssue retentionAtRiskIssue(TopicRisk risk) {
@@ -155,6 +159,7 @@ public final class UnreadRetentionIssues {
                 .put("shareBytes", risk.getShareBytes())
                 .put("protected", risk.getIsProtected())
                 .put("forever", risk.getKeepsForever())
+                .put("compacted", risk.getCompacted())
                 .put("consequence", risk.getConsequence().name().replace("CONSEQUENCE_", ""))
                 .put("largestTopic", risk.getLargestTopic())
                 .put("largestTopicBytes", risk.getLargestStoredBytes());
@@ -195,13 +200,15 @@ public final class UnreadRetentionIssues {
                 .put("group", full.getKeepsForever() ? "" : full.getGroup())
                 .put("topic", full.getTopic())
                 .put("forever", full.getKeepsForever())
+                .put("compacted", full.getCompacted())
                 .put("limit", full.getIsNamespaceLimit() ? "namespace" : full.getIsShare() ? "share" : "reserve");
         if (full.getKeepsForever()) {
             return new HealthIssue(
                     HealthIssueKind.TOPIC_FULL,
                     full.getTopic(),
                     "topic " + full.getTopic()
-                            + " rejects new messages, because it keeps its messages forever, and they fill its share of "
+                            + " rejects new messages, because it " + describeKeeping(full.getCompacted()) + ", and "
+                            + (full.getCompacted() ? "its messages" : "they") + " fill its share of "
                             + TextFormatting.formatSize(full.getReserveBytes()) + ".",
                     "Raise " + limit + ", or delete old messages: " + truncateCommand(full.getTopic()),
                     details);

@@ -4,11 +4,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.QueueInfo;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,16 +53,44 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .column("PROTECTED", space -> space.usage.formatUnreadProtection())
             .column("OLDEST MESSAGE", space -> space.usage.oldestMessageAt(), ColumnLayout.SPARSE.withHideOrder(4));
 
+    /** @param lastPassMillis the end of the last compaction pass; 0 if there was none */
+    public record Compaction(CompactionSettings settings, long dirtyBytes, long lastPassMillis) {}
+
+    public static final OutputFields<Compaction> COMPACTION_FIELDS = new OutputFields<Compaction>()
+            .column("DELETE RETENTION", row -> CompactionOption.DELETE_RETENTION.format(row.settings))
+            .column(
+                    "MIN LAG",
+                    row -> CompactionOption.MIN_COMPACTION_LAG.format(row.settings),
+                    ColumnLayout.PLAIN.withHideOrder(2))
+            .column(
+                    "MAX LAG",
+                    row -> CompactionOption.MAX_COMPACTION_LAG.format(row.settings),
+                    ColumnLayout.PLAIN.withHideOrder(1))
+            .column(
+                    "MIN RATIO",
+                    row -> CompactionOption.MIN_DIRTY_RATIO.format(row.settings),
+                    ColumnLayout.PLAIN.withHideOrder(3))
+            .json("dirtyBytes", Compaction::dirtyBytes)
+            .column("DIRTY", row -> TextFormatting.formatSize(row.dirtyBytes))
+            .columnAndJson(
+                    "LAST COMPACTION",
+                    "lastCompactionAt",
+                    row -> Optional.of(row.lastPassMillis)
+                            .filter(millis -> millis != 0)
+                            .map(DeletedResource::toInstant));
+
     /**
      * The description of the topic.
      *
      * @param logUsages the logs of the topic's broker groups; empty if the caller may not describe the cluster
+     * @param compaction empty unless the topic is compacted
      */
     public record Result(
             TopicSettingsByBrokerGroup topic,
             List<Queue> queues,
             List<StorageUsage> storageUsages,
-            List<LogUsage> logUsages)
+            List<LogUsage> logUsages,
+            Optional<Compaction> compaction)
             implements QueryResult {
 
         private TopicUsage totalUsage() {
@@ -82,6 +114,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
         @Override
         public ObjectNode json() {
             ObjectNode json = TopicUsage.JSON_FIELDS.addTo(topic.json(), totalUsage());
+            compaction.ifPresent(state -> COMPACTION_FIELDS.addTo(json, state));
             json.set("spaceList", USAGE_FIELDS.toJsonArray(storageUsages));
             json.set("logList", LogUsage.FIELDS.toJsonArray(logUsages));
             return json.set("queueList", QUEUE_FIELDS.toJsonArray(queues));
@@ -117,6 +150,15 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
                         DescribeTopicResponse::getQueuesList,
                         (queue, group) -> new Queue(queue, group, parts.size() > 1)),
                 spaces,
-                logs);
+                logs,
+                parts.stream()
+                        .map(part -> part.response())
+                        .filter(response -> TopicPlacementPolicy.isCompacted(
+                                response.getTopic().getCompaction()))
+                        .map(response -> new Compaction(
+                                response.getTopic().getCompaction(),
+                                response.getDirtyBytes(),
+                                response.getLastCompactionMillis()))
+                        .findFirst());
     }
 }

@@ -3,11 +3,14 @@ package io.argosy.admin.query;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.SizeLimits;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.proto.v1.CleanupPolicy;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
@@ -15,6 +18,7 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.protocol.TopicRetention;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -84,6 +88,18 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
         }
 
+        CompactionSettings compaction() {
+            return SettingDefaults.withDefaults(topic.settings().getCompaction());
+        }
+
+        /** Returns what a full storage does to the topic, which the retention and the cleanup policy also decide. */
+        String whenFullEffect() {
+            return TopicPlacementPolicy.isCompacted(compaction())
+                            || topic.settings().getRetentionMillis() == TopicRetention.FOREVER.toMillis()
+                    ? "refuse"
+                    : whenFullPolicy();
+        }
+
         /** Returns a time or a size from the settings, or empty if it is 0. */
         Optional<Long> valueIfSet(ToLongFunction<TopicInfo> value) {
             return Optional.of(value.applyAsLong(topic.settings())).filter(amount -> amount != 0);
@@ -104,7 +120,9 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     row -> TopicRetention.toShownMillis(row.topic.settings().getRetentionMillis()))
             .column(
                     "RETENTION",
-                    row -> Durations.format(row.topic.settings().getRetentionMillis()),
+                    row -> row.compaction().getCleanupPolicy() == CleanupPolicy.CLEANUP_POLICY_COMPACT
+                            ? "unused"
+                            : Durations.format(row.topic.settings().getRetentionMillis()),
                     ColumnLayout.PLAIN.withHideOrder(3))
             .json(
                     "oldRetentionMillis",
@@ -126,7 +144,29 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     row -> row.valueIfSet(TopicInfo::getOldRetentionBytesUntilMillis)
                             .map(DeletedResource::toInstant),
                     ColumnLayout.SPARSE.withHideOrder(1))
-            .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.withHideOrder(1))
+            .json("cleanupPolicy", row -> CompactionOption.CLEANUP_POLICY.format(row.compaction()))
+            .column(
+                    "CLEANUP",
+                    row -> Optional.of(row.compaction())
+                            .filter(TopicPlacementPolicy::isCompacted)
+                            .map(CompactionOption.CLEANUP_POLICY::format),
+                    ColumnLayout.SPARSE.withHideOrder(6))
+            .columnAndJson(
+                    "CLEANUP FROM",
+                    "cleanupPolicyFrom",
+                    row -> row.valueIfSet(
+                                    topic -> Math.max(topic.getCompactsFromMillis(), topic.getDeletesFromMillis()))
+                            .map(DeletedResource::toInstant),
+                    ColumnLayout.SPARSE.withHideOrder(1))
+            .json("deleteRetentionMillis", row -> row.compaction().getDeleteRetentionMillis())
+            .json("minCompactionLagMillis", row -> row.compaction().getMinLagMillis())
+            .json(
+                    "maxCompactionLagMillis",
+                    row -> Optional.of(row.compaction().getMaxLagMillis())
+                            .filter(millis -> millis != SettingDefaults.COMPACTION_LAG_UNLIMITED))
+            .json("minDirtyRatio", row -> row.compaction().getMinDirtyRatio())
+            .json("whenFull", Row::whenFullPolicy)
+            .column("WHEN FULL", Row::whenFullEffect, ColumnLayout.PLAIN.withHideOrder(1))
             .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
             .column(
                     "RESERVE",

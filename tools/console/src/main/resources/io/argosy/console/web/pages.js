@@ -99,6 +99,8 @@ const ordering = type => ({ fifo: [L('FIFO', '有序'), L('per message group', '
 const ttlField = (value = '') => ({ key: 'ttl', label: L('Time to live, such as 30s (optional)', '存活时间，例如 30s（可选）'), value });
 const retentionValue = millis => (millis < 0 ? 'forever' : exactDuration(millis));
 const retentionText = millis => (millis < 0 ? L('forever', '永久') : exactDuration(millis));
+const topicRetentionText = t => (t.cleanupPolicy === 'compact' ? L('newest of each key', '每个键的最新消息') : retentionText(t.retentionMillis));
+const isCompacted = t => t.cleanupPolicy?.startsWith('compact');
 const retentionOptions = current => [...new Set([current ?? -1, 2592e5, 6048e5, 2592e6, -1])].sort((x, y) => (x < 0) - (y < 0) || x - y)
   .map(millis => [retentionValue(millis), retentionText(millis) + (millis === current ? L(' (current)', '（当前）') : '')]);
 const exactSize = bytes => ['B', 'KiB', 'MiB', 'GiB', 'TiB'].map((unit, power) => [bytes / 1024 ** power, unit]).findLast(([count]) => Number.isInteger(count)).join('');
@@ -133,7 +135,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), retentionText(t.retentionMillis), ordering(t.type)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), topicRetentionText(t), ordering(t.type)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
     logSection(a.logs),
   ];
@@ -165,14 +167,15 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       }))],
     }),
     figures([
-      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), retentionText(t.retentionMillis), t.whenFull === 'refuse' || t.retentionMillis < 0 ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), topicRetentionText(t), t.whenFull === 'refuse' || t.retentionMillis < 0 || isCompacted(t) ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      isCompacted(t) && [L('Cleanup policy', '清理策略'), t.cleanupPolicy, t.cleanupPolicyFrom ? L('from ', '生效时间：') + clock(Date.parse(t.cleanupPolicyFrom)) : L('not compacted yet: ', '尚未压实：') + size(t.dirtyBytes)],
       sizeLimit && [L('Size limit', '大小上限'), sizeLimit, L('for each queue', '每个队列')],
       [L('Ordering', '顺序'), ...ordering(t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
       t.pinned && [L('Pinned to', '固定于'), t.brokerGroup, L('used by Kafka clients', '有 Kafka 客户端使用')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
     spaceFigures(t),
-    section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), t.retentionMillis > 0 && L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
+    section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), t.retentionMillis > 0 && t.cleanupPolicy !== 'compact' && L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`Showing ${a.readers.length} of ${n(a.readerCount)} consumer groups, sorted by severity.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
     section(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
       queues.length > 16 && h('p.small', {}, L(`Showing 16 of ${queues.length} queues. The command above lists all queues.`, `${queues.length} 个队列中的 16 个，上面的命令显示全部。`))),
@@ -477,6 +480,7 @@ const leftovers = {
   transactions: () => [L('Open transactions', '未结束的事务'), L('Wait, or commit or roll them back.', '等待，或结束它们。')],
   letters: x => [say('Dead-letter messages of {g}', '{g} 的死信', { g: name(x.group, link('dead', x.group)) }), L('Redrive or delete them.', '重新投递，或删除它们。')],
   fifo_topic: x => [say('FIFO topic {t}, which cannot be moved', '{t} 是顺序主题，不能迁移', { t: name(x.topic, link('topics', x.topic)) }), L('Delete the topic after it has been consumed.', '读完后删除它。')],
+  compacted_topic: x => [say('Compacted topic {t}, which cannot be moved', '{t} 是压实主题，不能迁移', { t: name(x.topic, link('topics', x.topic)) }), L('Copy its messages to a new topic, and delete it.', '把它的消息复制到新主题，然后删除它。')],
   pinned_topic: x => [say('Topic {t}, which a Kafka client has pinned', '{t} 已被 Kafka 客户端固定', { t: name(x.topic, link('topics', x.topic)) }), L('Stop its Kafka clients, unpin the topic on its page, and drain again.', '停止它的 Kafka 客户端，在主题页面取消固定，然后再次排空。')],
   only_place: x => [say('Topic {t}, which no remaining broker group hosts', '{t} 不在任何保留的组中', { t: name(x.topic, link('topics', x.topic)) }), L('Drain the broker group again.', '再次排空该组。')],
   home: () => [L('Users and permissions (this is the home broker group)', '它是用户和权限的 home'), L('Choose another home broker group.', '请指定另一个 home。')],

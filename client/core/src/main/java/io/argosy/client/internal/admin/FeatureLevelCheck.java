@@ -2,6 +2,7 @@ package io.argosy.client.internal.admin;
 
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DescribeCallerRequest;
@@ -29,7 +30,15 @@ public record FeatureLevelCheck(String setting, int level) {
     }
 
     private static FeatureLevelCheck ofTopic(
-            TopicType type, long ttlMillis, long dedupWindowMillis, long retentionMillis, long retentionBytes) {
+            TopicType type,
+            long ttlMillis,
+            long dedupWindowMillis,
+            long retentionMillis,
+            long retentionBytes,
+            CompactionSettings compaction) {
+        if (!SettingDefaults.withDefaults(compaction).equals(SettingDefaults.COMPACTION)) {
+            return new FeatureLevelCheck("compaction", RETENTION_LEVEL);
+        }
         if (retentionMillis == TopicRetention.FOREVER.toMillis()) {
             return new FeatureLevelCheck("a retention of forever", RETENTION_LEVEL);
         }
@@ -52,7 +61,8 @@ public record FeatureLevelCheck(String setting, int level) {
                 change.getTtlMillis(),
                 change.getDedupWindowMillis(),
                 change.getRetentionMillis(),
-                change.getRetentionBytes());
+                change.getRetentionBytes(),
+                change.getCompaction());
     }
 
     public static FeatureLevelCheck of(CreateTopicRequest topic) {
@@ -61,7 +71,8 @@ public record FeatureLevelCheck(String setting, int level) {
                 topic.getTtlMillis(),
                 topic.getDedupWindowMillis(),
                 topic.getRetentionMillis(),
-                topic.getRetentionBytes());
+                topic.getRetentionBytes(),
+                topic.getCompaction());
     }
 
     public static FeatureLevelCheck of(TopicInfo topic) {
@@ -70,7 +81,8 @@ public record FeatureLevelCheck(String setting, int level) {
                 topic.getTtlMillis(),
                 topic.getDedupWindowMillis(),
                 topic.getRetentionMillis(),
-                topic.getRetentionBytes());
+                topic.getRetentionBytes(),
+                topic.getCompaction());
     }
 
     public static FeatureLevelCheck of(ConfigureGroupRequest change) {

@@ -46,6 +46,9 @@ public final class SettingsRequestBuilder {
                     .setRetentionBytes(newest.getRetentionBytes())
                     .setWhenFull(newest.getWhenFull())
                     .setPermission(newest.getPermission());
+            if (newest.hasCompaction()) {
+                request.setCompaction(newest.getCompaction());
+            }
             if (newest.getDedupWindowMillis() != 0) { // Older brokers report neither setting.
                 request.setTtlMillis(newest.getTtlMillis()).setDedupWindowMillis(newest.getDedupWindowMillis());
             }

@@ -35,11 +35,12 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      *
      * <p>Changes of the queue count or the topic type need all broker groups. Without them, the reachable ones could
      * permanently get too many queues, or a FIFO topic could end up in several broker groups. Unpinning needs them
-     * too, because pins are not copied.
+     * too, because pins are not copied, and so does compaction, which needs a topic in one broker group.
      */
     public static boolean toleratesDownGroups(AlterTopicRequest change) {
         return change.getQueueCount() == 0
                 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED
+                && !TopicPlacementPolicy.isCompacted(change.getCompaction())
                 && !change.getUnpin();
     }
 
@@ -107,6 +108,11 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
             return Optional.of(
                     "topic " + change.getName() + " is hosted on " + String.join(", ", topicInfoByBrokerGroup.keySet())
                             + ", and one of type fifo " + FIFO_SINGLE_BROKER_GROUP_REASON);
+        }
+        if (topicInfoByBrokerGroup.size() > 1 && TopicPlacementPolicy.isCompacted(change.getCompaction())) {
+            return Optional.of(
+                    "topic " + change.getName() + " is hosted on " + String.join(", ", topicInfoByBrokerGroup.keySet())
+                            + ", and a compacted topic " + TopicPlacementPolicy.COMPACTED_SINGLE_BROKER_GROUP_REASON);
         }
         int queues = queueCount(change.getType(), topicInfoByBrokerGroup.values());
         if (change.getType() == TopicType.TOPIC_TYPE_PRIORITY

@@ -3,6 +3,7 @@ package io.argosy.client.internal.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import io.argosy.proto.v1.IfExpired;
@@ -52,9 +53,11 @@ final class FeatureLevelCheckTest {
     }
 
     @Test
-    void foreverAndASizeLimitNeedLevel21() {
+    void foreverASizeLimitAndCompactionNeedLevel21() {
         assertThat(List.of(
                         TopicInfo.newBuilder().setRetentionMillis(TopicRetention.FOREVER.toMillis()),
+                        TopicInfo.newBuilder()
+                                .setCompaction(CompactionSettings.newBuilder().setMinLagMillis(1)),
                         TopicInfo.newBuilder().setTtlMillis(1).setRetentionBytes(1)))
                 .map(topic -> FeatureLevelCheck.of(topic.build()))
                 .allMatch(check -> check.problemIn("g1", new AtLevel(20)).isPresent())
