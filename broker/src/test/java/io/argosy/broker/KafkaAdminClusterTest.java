@@ -182,6 +182,8 @@ final class KafkaAdminClusterTest {
                             .build());
 
             kafka.set("local", Map.of("flush.messages", "1"), false).get();
+            kafka.set("remote", Map.of("flush.messages", "" + Long.MAX_VALUE), false)
+                    .get();
             assertRejected(kafka.set("remote", Map.of("flush.messages", "1"), false), Errors.INVALID_CONFIG, "fsync");
         }
     }

@@ -82,6 +82,7 @@ final class KafkaAdminPermissionsTest {
         for (var change : List.of(
                 kafka.create("a%large", 65),
                 kafka.create(topic("a%short", 1).configs(Map.of(RETENTION, ONE_DAY)), false),
+                kafka.create(topic("a%table", 1).configs(Map.of("cleanup.policy", "compact")), false),
                 kafka.grow("a%orders", 65, false),
                 kafka.set("a%orders", Map.of(RETENTION, ONE_DAY), false),
                 kafka.delete("a%orders"))) {

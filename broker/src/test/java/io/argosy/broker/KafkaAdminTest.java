@@ -136,7 +136,7 @@ final class KafkaAdminTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"-1", "9223372036854775807"})
+    @ValueSource(strings = {"-1", "9223372036854775807", "9000000000000000"})
     void unlimitedRetentionIsNeitherTheDefaultNorLostByOtherChanges(String unlimited) throws Exception {
         String name = "unlimited" + unlimited;
         kafka.create(topic(name, 1).configs(Map.of(RETENTION, unlimited, "retention.bytes", "1000")), false)
@@ -157,13 +157,14 @@ final class KafkaAdminTest {
     }
 
     @Test
-    void unlimitedRetentionAndSizeLimitsNeedTheirFeatureLevel(@TempDir Path held) throws Exception {
+    void unlimitedRetentionSizeLimitsAndCompactionNeedTheirFeatureLevel(@TempDir Path held) throws Exception {
         try (var old = LocalCluster.startAtFeatureLevel(held, Feature.HISTORY_FILES.level() - 1);
                 var client = KafkaAdminClient.connect(old.broker(1))) {
             client.create(topic("old", 1).configs(Map.of("retention.bytes", "-1")), false)
                     .get();
-            client.set("old", Map.of("retention.bytes", "-1"), false).get();
-            for (var setting : List.of(Map.of(RETENTION, "-1"), Map.of("retention.bytes", "1000"))) {
+            client.set("old", client.settings(resource("old")), false).get();
+            for (var setting : List.of(
+                    Map.of(RETENTION, "-1"), Map.of("retention.bytes", "1000"), Map.of("cleanup.policy", "compact"))) {
                 for (boolean validateOnly : List.of(true, false)) {
                     assertRejected(
                             client.create(topic("new", 1).configs(setting), validateOnly),
@@ -202,11 +203,16 @@ final class KafkaAdminTest {
 
     @ParameterizedTest
     @CsvSource({
-        "cleanup.policy, compact",
+        "cleanup.policy, ''",
+        "delete.retention.ms, -1",
+        "max.compaction.lag.ms, 0",
+        "min.cleanable.dirty.ratio, NaN",
         "retention.ms, -2",
         "retention.ms, 0",
         "retention.bytes, 0",
-        "max.message.bytes, 1000",
+        "message.timestamp.type, LogAppendTime",
+        "message.timestamp.after.max.ms, 1000",
+        "unclean.leader.election.enable, true",
         "min.insync.replicas, 2",
         "remote.storage.enable, true",
         "segment.ms, soon",

@@ -3,8 +3,10 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
@@ -68,6 +70,11 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
     @Override
     public TopicDefaults topicDefaults() {
         return dependencies.leader().topicDefaults();
+    }
+
+    @Override
+    public TopicInfo describe(TopicView topic) {
+        return AdminResponses.toProto(topic, /* nowMillis= */ Long.MAX_VALUE);
     }
 
     @Override

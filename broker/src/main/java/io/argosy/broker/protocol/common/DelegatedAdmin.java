@@ -1,7 +1,9 @@
 package io.argosy.broker.protocol.common;
 
 import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +21,9 @@ public interface DelegatedAdmin {
     <Q, A> CompletableFuture<A> call(PassedOnBy caller, BrokerGroup target, MethodDescriptor<Q, A> method, Q request);
 
     TopicDefaults topicDefaults();
+
+    /** Returns a topic of this replica as the admin service describes it, without its grace periods. */
+    TopicInfo describe(TopicView topic);
 
     record DiskSpace(long totalBytes, long freeBytes) {}
 

@@ -18,6 +18,10 @@ final class AdminRejection extends RuntimeException {
         this.reason = KafkaRequestReporter.printable(reason, REASON_CHARS_MAX);
     }
 
+    static AdminRejection invalidConfig(String reason) {
+        return new AdminRejection(KafkaError.INVALID_CONFIG, reason);
+    }
+
     /** Returns the rejection that failed a future, and rethrows any other failure. */
     static AdminRejection from(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -7,6 +7,7 @@ import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.protocol.kafka.TopicConfigs.Config;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.List;
@@ -21,10 +22,7 @@ record ConfigAdminHandler(AdminExchange exchange) {
     private static final byte BROKER = 4;
 
     /** The memory for the settings of one resource, with their synonyms. */
-    private static final long DESCRIPTION_BYTES = 2048;
-
-    /** A topic's retention, in the values of the admin protocol. */
-    private record Retention(long millis, long bytes) {}
+    private static final long DESCRIPTION_BYTES = 3072;
 
     CompletableFuture<DescribeConfigs.Response> describe(DescribeConfigs.Request request) {
         return exchange.withTopics(
@@ -58,22 +56,21 @@ record ConfigAdminHandler(AdminExchange exchange) {
                 topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
         exchange.access.requireDescribe(exchange.call, Resource.TOPIC, name);
         return exchange.configsIn(host)
-                .thenCombine(
-                        retentionOf(host, name),
-                        (configs, retention) -> configs.ofTopic(retention.millis, retention.bytes));
+                .thenCompose(configs -> settingsOf(host, name, configs).thenApply(configs::ofTopic));
     }
 
     /** Asks the leader, because the lookup on a follower waits only for changes that affect routes. */
-    private CompletableFuture<Retention> retentionOf(BrokerGroup host, String name) {
+    private CompletableFuture<TopicInfo> settingsOf(BrokerGroup host, String name, TopicConfigs configs) {
         if (host.name().equals(exchange.services.group())
                 && exchange.services.leadership().view().isLeader()) {
             TopicView topic = exchange.services.topics().topic(name).orElseThrow(() -> TopicLookup.unknown(name));
-            return completedFuture(new Retention(topic.retention().toMillis(), topic.retentionBytesOrZero()));
+            return completedFuture(exchange.admin.describe(topic));
         }
+        // An older broker reports no compaction settings.
         return exchange.describeOnLeader(host, name)
-                .thenApply(response -> new Retention(
-                        response.getTopic().getRetentionMillis(),
-                        response.getTopic().getRetentionBytes()));
+                .thenApply(response -> configs.defaults().toBuilder()
+                        .mergeFrom(response.getTopic())
+                        .build());
     }
 
     /** Returns false for a topic, and throws unless the resource is otherwise a broker that the caller may describe here. */
@@ -118,7 +115,9 @@ record ConfigAdminHandler(AdminExchange exchange) {
     CompletableFuture<AlterConfigs.Response> replace(AlterConfigs.Request request) {
         var resources = request.resources().stream()
                 .map(resource -> new IncrementalAlterConfigs.Resource(
-                        resource.resourceType(), resource.resourceName(), TopicConfigs.asChanges(resource.configs())))
+                        resource.resourceType(),
+                        resource.resourceName(),
+                        TopicConfigChange.asChanges(resource.configs())))
                 .toList();
         return alter(new IncrementalAlterConfigs.Request(resources, request.validateOnly()), /* resetsOthers= */ true);
     }
@@ -152,34 +151,26 @@ record ConfigAdminHandler(AdminExchange exchange) {
             IncrementalAlterConfigs.Resource resource, TopicLookup topics, boolean resetsOthers, boolean validateOnly) {
         String name = resource.resourceName();
         if (isBroker(resource.resourceType(), name, topics.cluster)) {
-            throw new AdminRejection(
-                    KafkaError.INVALID_CONFIG,
+            throw AdminRejection.invalidConfig(
                     "Kafka clients cannot change a broker's settings; edit its configuration file");
         }
         exchange.access.requireManage(exchange.call, Resource.TOPIC, name, "changing a topic's settings");
-        TopicConfigs.requireWellFormed(resource.configs());
+        TopicConfigChange.requireWellFormed(resource.configs());
         BrokerGroup host =
                 topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
-        return exchange.configsIn(host).thenCompose(configs -> {
-            TopicConfigs.Update update = configs.parse(resource.configs());
-            if (!validateOnly) {
-                update.logIgnored(name);
-            }
-            var change = AlterTopicRequest.newBuilder().setName(name);
-            update.retentionMillis().ifPresent(change::setRetentionMillis);
-            if (update.retentionBytes().isPresent() || resetsOthers) {
-                change.setRetentionBytes(update.retentionBytes().orElse(0));
-            } else if (update.retentionMillis().isEmpty()) {
-                return completedFuture(EmptyResult.DONE);
-            }
-            CompletableFuture<AlterTopicRequest.Builder> completed =
-                    update.retentionMillis().isEmpty() && resetsOthers
-                            ? retentionOf(host, name)
-                                    .thenApply(current ->
-                                            change.setRetentionMillis(configs.retentionAfterOmission(current.millis)))
-                            : completedFuture(change);
-            return completed.thenCompose(
-                    request -> exchange.alterTopic(host, request, validateOnly).thenApply(done -> EmptyResult.DONE));
-        });
+        return exchange.configsIn(host)
+                .thenCompose(configs -> settingsOf(host, name, configs)
+                        .thenApply(
+                                current -> new TopicConfigChange(configs, current, resource.configs(), resetsOthers)))
+                .thenCompose(change -> {
+                    if (!validateOnly) {
+                        change.logIgnored(name);
+                    }
+                    return change.request().equals(AlterTopicRequest.getDefaultInstance())
+                            ? completedFuture(EmptyResult.DONE)
+                            : exchange.alterTopic(
+                                            host, change.request().toBuilder().setName(name), validateOnly)
+                                    .thenApply(done -> EmptyResult.DONE);
+                });
     }
 }

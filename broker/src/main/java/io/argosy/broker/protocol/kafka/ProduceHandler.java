@@ -497,7 +497,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             case MESSAGE_CORRUPTED -> KafkaError.CORRUPT_MESSAGE;
             case PAYLOAD_TOO_LARGE -> KafkaError.MESSAGE_TOO_LARGE;
             case ILLEGAL_DELIVERY_TIME -> KafkaError.INVALID_TIMESTAMP;
-            case BAD_REQUEST, MESSAGE_PROPERTY_CONFLICT_WITH_TYPE -> KafkaError.INVALID_RECORD;
+            case BAD_REQUEST, ILLEGAL_MESSAGE_KEY, MESSAGE_PROPERTY_CONFLICT_WITH_TYPE -> KafkaError.INVALID_RECORD;
             // Every client retries after this error, and knows that nothing was stored.
             default -> KafkaError.NOT_ENOUGH_REPLICAS;
         };

@@ -34,6 +34,10 @@ record TopicAdminHandler(AdminExchange exchange) {
     private static final short UNSPECIFIED = -1;
     private static final long PARTITION_BYTES = 48;
 
+    /** These decide how much storage a topic takes, so only users who may manage it can choose them. */
+    private static final Set<String> MANAGED_CONFIGS =
+            Set.of(TopicConfigs.RETENTION, TopicConfigs.SIZE_LIMIT, TopicConfigs.CLEANUP_POLICY);
+
     /** Stands for the data directory, whose path is no concern of clients. */
     private static final String LOG_DIRECTORY = "argosy";
 
@@ -87,18 +91,15 @@ record TopicAdminHandler(AdminExchange exchange) {
         int defaultCount = defaults.autoCreate().queueCount();
         int count = topic.numPartitions() == UNSPECIFIED ? defaultCount : topic.numPartitions();
         requirePartitionCount(count, TopicLimits.QUEUES_MIN, "a topic");
-        TopicConfigs.Update update = configs.parse(TopicConfigs.asChanges(topic.configs()));
-        long retention = update.retentionMillis().orElse(configs.defaultRetentionMillis());
+        var change = new TopicConfigChange(
+                configs, configs.defaults(), TopicConfigChange.asChanges(topic.configs()), /* resetsOthers= */ false);
+        List<TopicConfigs.Config> described = configs.ofTopic(change.result());
         if (count > Math.max(defaultCount, TopicLimits.PRODUCER_QUEUES_MAX)) {
             requireManage(name, "creating more than " + TopicLimits.PRODUCER_QUEUES_MAX + " partitions");
         }
-        if (retention != configs.defaultRetentionMillis()) {
-            requireManage(name, "setting retention.ms");
-        }
-        long sizeLimit = update.retentionBytes().orElse(0);
-        if (sizeLimit != 0) {
-            requireManage(name, "setting retention.bytes");
-        }
+        described.stream()
+                .filter(config -> config.source() == TopicConfigs.FROM_TOPIC && MANAGED_CONFIGS.contains(config.name()))
+                .forEach(config -> requireManage(name, "setting " + config.name()));
         Function<UUID, CreateTopics.Result> result = id -> new CreateTopics.Result(
                 name,
                 id,
@@ -106,28 +107,25 @@ record TopicAdminHandler(AdminExchange exchange) {
                 null,
                 count,
                 replicas,
-                configs.ofTopic(retention, sizeLimit).stream()
+                described.stream()
                         .map(config ->
                                 new CreateTopics.Config(config.name(), config.value(), false, config.source(), false))
                         .toList());
+        AlterTopicRequest settings = change.request();
         if (validateOnly) {
             return exchange.validateTopic(
-                            host,
-                            AlterTopicRequest.newBuilder()
-                                    .setName(name)
-                                    .setQueueCount(count)
-                                    .setRetentionMillis(retention)
-                                    .setRetentionBytes(sizeLimit))
+                            host, settings.toBuilder().setName(name).setQueueCount(count))
                     .thenApply(valid -> result.apply(NO_TOPIC_ID));
         }
         var creation = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(count)
-                .setRetentionBytes(sizeLimit)
-                .setRetentionMillis(update.retentionMillis().orElse(0));
+                .setRetentionBytes(settings.getRetentionBytes())
+                .setRetentionMillis(settings.getRetentionMillis())
+                .setCompaction(settings.getCompaction());
         return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), AdminExchange::topicError)
                 .thenApply(created -> {
-                    update.logIgnored(name);
+                    change.logIgnored(name);
                     return result.apply(host.groupUuid()
                             .map(group -> ClusterMetadataApi.topicUuid(
                                     group, created.getTopic().getTopicId()))

@@ -1,0 +1,230 @@
+package io.argosy.broker.protocol.kafka;
+
+import static io.argosy.broker.protocol.kafka.AdminRejection.invalidConfig;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.CLEANUP_POLICY;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.DELETE_RETENTION;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.DIRTY_RATIO;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.MAX_LAG;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.MIN_LAG;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.POLICY_NAMES;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.RETENTION;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.SIZE_LIMIT;
+
+import io.argosy.broker.protocol.kafka.IncrementalAlterConfigs.Change;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CleanupPolicy;
+import io.argosy.proto.v1.CompactionSettings;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.wire.protocol.TopicRetention;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Translates the Kafka settings of one topic into a request of the admin protocol. */
+final class TopicConfigChange {
+    private static final Logger log = LoggerFactory.getLogger(TopicConfigChange.class);
+
+    // The operations of a change.
+    private static final byte SET = 0;
+    private static final byte DELETE = 1;
+    private static final byte APPEND = 2;
+    private static final byte SUBTRACT = 3;
+
+    private final TopicConfigs configs;
+    private final TopicInfo current;
+    private final Map<String, String> currentValues;
+    private final Map<String, String> defaultValues;
+    private final AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
+    private final Set<String> ignored = new TreeSet<>();
+
+    /**
+     * @param current the topic, or the defaults for a new one
+     * @param resetsOthers whether omitted settings get their defaults
+     * @throws AdminRejection unless all changes are valid
+     */
+    TopicConfigChange(TopicConfigs configs, TopicInfo current, List<Change> changes, boolean resetsOthers) {
+        this.configs = configs;
+        this.current = current;
+        this.currentValues = TopicConfigs.variableValues(current);
+        this.defaultValues = TopicConfigs.variableValues(configs.defaults());
+        changes.forEach(this::apply);
+        if (resetsOthers) {
+            Set<String> omitted = new TreeSet<>(defaultValues.keySet());
+            changes.forEach(change -> omitted.remove(change.name()));
+            omitted.forEach(this::reset);
+            requireNoLoss(omitted);
+        }
+        CompactionSettings compaction = result().getCompaction();
+        if (compaction.getMinLagMillis() > compaction.getMaxLagMillis()) {
+            throw invalidConfig(MIN_LAG + " (" + compaction.getMinLagMillis() + ") must not exceed " + MAX_LAG + " ("
+                    + compaction.getMaxLagMillis() + ")");
+        }
+        // An older broker would ignore the policy, and let the newest records expire.
+        if (compaction.getCleanupPolicy() != CleanupPolicy.CLEANUP_POLICY_DELETE
+                && configs.host().getFeatureLevelInForce() < Feature.HISTORY_FILES.level()) {
+            throw new AdminRejection(
+                    KafkaError.POLICY_VIOLATION,
+                    "compaction needs feature level " + Feature.HISTORY_FILES.level()
+                            + " in the topic's broker group; finish its upgrade");
+        }
+    }
+
+    static List<Change> asChanges(List<AlterConfigs.Config> configs) {
+        return configs.stream()
+                .map(config -> new Change(config.name(), SET, config.value()))
+                .toList();
+    }
+
+    /** Applies the checks that Kafka makes only when it alters settings. */
+    static void requireWellFormed(List<Change> changes) {
+        Set<String> names = new HashSet<>();
+        for (Change change : changes) {
+            byte operation = change.configOperation();
+            if (!names.add(change.name())
+                    || operation < SET
+                    || operation > SUBTRACT
+                    || (change.value() == null && operation != DELETE)) {
+                throw new AdminRejection(
+                        KafkaError.INVALID_REQUEST,
+                        change.name() + " must occur once, with a value and a known operation");
+            }
+        }
+    }
+
+    /** Returns a request without a name, and with only the settings that the changes concern. */
+    AlterTopicRequest request() {
+        return request.build();
+    }
+
+    /** Returns the topic after the changes. */
+    TopicInfo result() {
+        return current.toBuilder()
+                .setRetentionMillis(
+                        request.getRetentionMillis() == 0 ? current.getRetentionMillis() : request.getRetentionMillis())
+                .setRetentionBytes(
+                        request.hasRetentionBytes() ? request.getRetentionBytes() : current.getRetentionBytes())
+                .mergeCompaction(request.getCompaction())
+                .build();
+    }
+
+    void logIgnored(String topic) {
+        if (!ignored.isEmpty()) {
+            log.info("accepted Kafka settings that have no effect topic={} settings={}", topic, ignored);
+        }
+    }
+
+    private void apply(Change change) {
+        String name = change.name();
+        String value = Objects.requireNonNullElse(change.value(), "").strip();
+        if (change.configOperation() == SET) {
+            set(name, value);
+        } else if (change.configOperation() == DELETE) {
+            reset(name);
+        } else if (name.equals(CLEANUP_POLICY)) {
+            Set<String> policies = elementsOf(Objects.requireNonNull(currentValues.get(name)));
+            if (change.configOperation() == APPEND) {
+                policies.addAll(elementsOf(value));
+            } else {
+                policies.removeAll(elementsOf(value));
+            }
+            set(name, String.join(",", policies));
+        } else {
+            throw invalidConfig(name + " can only be set or deleted");
+        }
+    }
+
+    private void reset(String name) {
+        String value = defaultValues.get(name);
+        if (value != null) {
+            set(name, value);
+        }
+    }
+
+    private void set(String name, String value) {
+        switch (name) {
+            case RETENTION ->
+                request.setRetentionMillis(limit(
+                        name,
+                        value,
+                        TopicLimits.RETENTION_MIN.toMillis(),
+                        TopicLimits.RETENTION_MAX.toMillis(),
+                        TopicRetention.FOREVER.toMillis()));
+            case SIZE_LIMIT -> request.setRetentionBytes(limit(name, value, 1, TopicRetention.LIMIT_BYTES_MAX, 0));
+            case CLEANUP_POLICY -> request.getCompactionBuilder().setCleanupPolicy(policy(value));
+            case DELETE_RETENTION -> request.getCompactionBuilder().setDeleteRetentionMillis(millis(name, value, 0));
+            case MIN_LAG -> request.getCompactionBuilder().setMinLagMillis(millis(name, value, 0));
+            case MAX_LAG -> request.getCompactionBuilder().setMaxLagMillis(millis(name, value, 1));
+            case DIRTY_RATIO -> request.getCompactionBuilder().setMinDirtyRatio(ratio(value));
+            default -> {
+                if (!TopicConfigs.isInEffect(name, value)) {
+                    IgnoredConfigs.requireHarmless(configs, name, value);
+                    ignored.add(name);
+                }
+            }
+        }
+    }
+
+    /** Deleting records needs an explicit request, because many tools send only the setting that they change. */
+    private void requireNoLoss(Set<String> omitted) {
+        CompactionSettings before = current.getCompaction();
+        CompactionSettings after = result().getCompaction();
+        boolean compacts = before.getCleanupPolicy() != CleanupPolicy.CLEANUP_POLICY_DELETE;
+        omitted.removeIf(name -> !switch (name) {
+            case RETENTION -> request.getRetentionMillis() < current.getRetentionMillis();
+            case CLEANUP_POLICY -> compacts;
+            case DELETE_RETENTION -> compacts && after.getDeleteRetentionMillis() < before.getDeleteRetentionMillis();
+            case MIN_LAG -> compacts && after.getMinLagMillis() < before.getMinLagMillis();
+            default -> false;
+        });
+        if (!omitted.isEmpty()) {
+            throw invalidConfig("AlterConfigs resets omitted settings, which would delete records earlier; add "
+                    + listed(omitted, currentValues) + " to keep them, or " + listed(omitted, defaultValues)
+                    + " to reset them");
+        }
+    }
+
+    private static String listed(Set<String> names, Map<String, String> values) {
+        return names.stream().map(name -> name + "=" + values.get(name)).collect(Collectors.joining(" and "));
+    }
+
+    /** Applications also write "unlimited" as a very large number. */
+    private static long limit(String name, String value, long min, long max, long unlimited) {
+        long number = value.equals("-1")
+                ? Long.MAX_VALUE
+                : TopicConfigs.number(name, value, min, "; use -1 for no limit, or DeleteRecords to purge a topic");
+        return number > max ? unlimited : number;
+    }
+
+    private static long millis(String name, String value, long min) {
+        return TopicConfigs.number(name, value, min, "");
+    }
+
+    private static double ratio(String value) {
+        if (!value.matches("(\\d++\\.?+\\d*+|\\.\\d++)([eE][+-]?\\d++)?") || Double.parseDouble(value) > 1) {
+            throw invalidConfig(DIRTY_RATIO + " must be a number from 0 to 1");
+        }
+        return Double.parseDouble(value);
+    }
+
+    private static CleanupPolicy policy(String value) {
+        return POLICY_NAMES.entrySet().stream()
+                .filter(policy -> elementsOf(policy.getValue()).equals(elementsOf(value)))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElseThrow(() -> invalidConfig(CLEANUP_POLICY
+                        + " must be delete, compact or compact,delete; to keep all records, set retention.ms=-1"));
+    }
+
+    private static Set<String> elementsOf(String list) {
+        return Stream.of(list.split(",", -1)).map(String::strip).collect(Collectors.toCollection(HashSet::new));
+    }
+}
