@@ -29,9 +29,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The open data directory of a broker, with the Raft log and the state store. */
 final class BrokerDataDirectory {
+
+    private static final Logger log = LoggerFactory.getLogger(BrokerDataDirectory.class);
+
+    /** Eight log segments of the smallest size. */
+    private static final long LIMIT_BYTES_MIN = 8 << 20;
 
     final Disk disk;
     final DiskReplicaStore store;
@@ -55,6 +62,7 @@ final class BrokerDataDirectory {
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
         lifecycle.onStop("store", storeHolder);
+        checkStorageLimit(logLimit.maxBytes(), store);
         config.hosts().ifPresent(hosts -> requireStoreBelongsToThisReplica(config, hosts, store, disk));
         state = openState(
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
@@ -71,8 +79,7 @@ final class BrokerDataDirectory {
         try {
             return RestoreFile.open(disk, config.dataDir());
         } catch (IOException e) {
-            throw new ServerStartException(
-                    ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
+            throw cannotOpenError(config, e);
         }
     }
 
@@ -80,8 +87,7 @@ final class BrokerDataDirectory {
         try {
             return HistoryDirectory.open(disk, config.dataDir());
         } catch (IOException e) {
-            throw new ServerStartException(
-                    ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
+            throw cannotOpenError(config, e);
         }
     }
 
@@ -115,8 +121,7 @@ final class BrokerDataDirectory {
         } catch (DiskFullException e) {
             throw diskFullError(config, e);
         } catch (IOException e) {
-            throw new ServerStartException(
-                    ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
+            throw cannotOpenError(config, e);
         }
     }
 
@@ -132,6 +137,27 @@ final class BrokerDataDirectory {
             throw new ReplicaIdFile(disk, config.dataDir())
                     .wrongHostError(other.get().id().value(), hosts.ownHostSlot());
         }
+    }
+
+    /** Rejects a limit at which sends can stall. A replica that already belongs to a broker group only logs a warning. */
+    private static void checkStorageLimit(long limitBytes, DiskReplicaStore store) {
+        if (limitBytes == 0 || limitBytes >= LIMIT_BYTES_MIN) {
+            return;
+        }
+        String problem =
+                "raft.maxBytes is " + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(limitBytes)
+                        + ", which is too small: the newest log segment is never freed, so it can keep the storage full and"
+                        + " stop all sends. Set raft.maxBytes to at least "
+                        + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(LIMIT_BYTES_MIN);
+        if (store.groupUuid().isEmpty()) {
+            throw new ServerStartException(ExitCode.BAD_CONFIGURATION, problem);
+        }
+        log.warn("{}", problem);
+    }
+
+    private static ServerStartException cannotOpenError(BrokerConfig config, IOException e) {
+        return new ServerStartException(
+                ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
     }
 
     static ServerStartException unusableDirectoryError(BrokerConfig config, CorruptStoreException e) {
