@@ -24,6 +24,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -58,6 +59,7 @@ public final class SingleNodeRaft implements RaftNode {
     private long lastInheritedLogIndex;
     private long firstIndex = 1;
     private Optional<Membership> membership = Optional.empty();
+    private BiFunction<ReplicaId, String, Optional<ByteBuffer>> peerFiles = (peer, name) -> Optional.empty();
 
     public SingleNodeRaft(StateMachine stateMachine) {
         this(stateMachine, List.of());
@@ -186,6 +188,11 @@ public final class SingleNodeRaft implements RaftNode {
         membership = Optional.of(members);
     }
 
+    /** Sets the function that returns a whole file of another member, by its name. */
+    public synchronized void setPeerFiles(BiFunction<ReplicaId, String, Optional<ByteBuffer>> files) {
+        peerFiles = files;
+    }
+
     @Override
     public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
         if (LogEntry.crcOf(payload) != payloadCrc) {
@@ -288,9 +295,10 @@ public final class SingleNodeRaft implements RaftNode {
     public void scrub(long bytesPerSecond) {}
 
     @Override
-    public CompletableFuture<Optional<ByteBuffer>> readPeerFile(
+    public synchronized CompletableFuture<Optional<ByteBuffer>> readPeerFile(
             ReplicaId peer, String name, long position, int length) {
-        return CompletableFuture.completedFuture(Optional.empty());
+        return CompletableFuture.completedFuture(
+                peerFiles.apply(peer, name).map(file -> file.slice((int) position, length)));
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -133,6 +134,21 @@ class HistoryRetentionTest extends HistoryFixture {
         settleAfter(Duration.ofMinutes(11));
         assertThat(messages(orders)).hasSizeBetween(5, 6);
         assertThat(leader.messages(orders, 1)).hasSize(3);
+    }
+
+    /** A busy topic would always have more to delete, so the checks would never pause. */
+    @Test
+    void deletionAtASizeLimitRequestsNoFurtherCheck() {
+        int orders = createTopic("orders", 1, THREE_DAYS);
+        leader.commit(new ConfigureTopic(now(), "orders", sizeLimitOf(5)));
+        store(orders, 20);
+        AtomicInteger requests = new AtomicInteger();
+        retention.setCheckRequester(requests::incrementAndGet);
+
+        retention.check();
+
+        assertThat(startOffset(orders)).isPositive();
+        assertThat(requests).hasValue(0);
     }
 
     /** A new leader must not count the copy in the file and the copy in the log. */

@@ -1,0 +1,90 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryFile;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** How far single checks plan to move the log, and which files they rewrite. */
+class HistoryPlannerTest extends HistoryFixture {
+
+    private static final int SEGMENT_BYTES = LIMIT_BYTES / 32;
+    private static final int MESSAGES_PER_SEGMENT = SEGMENT_BYTES / MESSAGE_BYTES;
+
+    @BeforeEach
+    void enableHistoryFiles() {
+        raiseLevel(Feature.HISTORY_FILES);
+    }
+
+    private RetentionCheck check(double usedRatio, long indexBySize) {
+        long appliedIndex = leader.raft.status().appliedIndex();
+        return new RetentionCheck(
+                now(), appliedIndex, LIMIT_BYTES, usedRatio, false, indexBySize, 0, Long.MAX_VALUE, 0, () -> true);
+    }
+
+    private long plannedIndex(double usedRatio, long indexBySize) {
+        var log = new HistoryPlanner.Log(
+                leader.raft.status().logBytes(), SEGMENT_BYTES, 0, leader.messageLog::trimIndexToFree);
+        return HistoryPlanner.planMove(check(usedRatio, indexBySize), log, TrimFixture.backlogs(leader))
+                .upToIndex();
+    }
+
+    @Test
+    void earlyMoveAdvancesOncePerSegment() {
+        int ledger = createTopic("ledger", 1, FOREVER);
+        store(ledger, 300);
+
+        Set<Long> indexes = new HashSet<>();
+        for (int i = 0; i < 2 * MESSAGES_PER_SEGMENT; i++) {
+            store(ledger, 1);
+            indexes.add(plannedIndex(0.6, 0));
+        }
+
+        assertThat(indexes).hasSizeBetween(2, 3);
+    }
+
+    @Test
+    void trimBySizeAdvancesOncePerSegment() {
+        int scratch = createTopic("scratch", 1, THREE_DAYS);
+        store(scratch, 380);
+        truncate(scratch, 0, Long.MAX_VALUE);
+
+        Set<Long> indexes = new HashSet<>();
+        for (int i = 0; i < 2 * MESSAGES_PER_SEGMENT; i++) {
+            indexes.add(plannedIndex(0.76, 50 + i));
+        }
+
+        assertThat(indexes).hasSizeBetween(2, 3);
+    }
+
+    @Test
+    void shortLivedMessagesAreMovedForLittleDeletedDataOnlyIfTheStorageIsNearlyFull() {
+        int orders = createTopic("orders", 1, THREE_DAYS);
+        int scratch = createTopic("scratch", 1, THREE_DAYS);
+        long indexBeforeMessages = leader.raft.status().lastIndex();
+        store(orders, 300);
+        store(scratch, 25);
+        truncate(scratch, 0, Long.MAX_VALUE);
+
+        assertThat(plannedIndex(0.84, 50)).isEqualTo(indexBeforeMessages);
+        assertThat(plannedIndex(0.86, 50)).isGreaterThanOrEqualTo(50);
+    }
+
+    @Test
+    void fileWithLittleDeletedDataIsRewrittenOnlyIfTheStorageIsNearlyFull() {
+        store(createTopic("ledger", 1, FOREVER), 20);
+        TrimFixture.moveAndTrimWholeLog(leader);
+        HistoryFile file = files().get(0);
+        Map<HistoryFile, Long> retainedBytes = Map.of(file, file.name().sizeBytes() * 95L / 100);
+
+        assertThat(HistoryPlanner.planRewrite(check(0.84, 0), retainedBytes, true))
+                .isEmpty();
+        assertThat(HistoryPlanner.planRewrite(check(0.86, 0), retainedBytes, true))
+                .containsExactly(file);
+    }
+}
