@@ -99,6 +99,7 @@ final class ArchiveVerifier {
 
         private long doneSteps;
         private long objectCount;
+        private long historyBytes;
 
         TimelineCheck(Timeline timeline) {
             this.timeline = timeline;
@@ -133,7 +134,7 @@ final class ArchiveVerifier {
             List<RestorablePeriod> periods = head.restorablePeriods(intact, allLostRanges()).stream()
                     .filter(period -> period.from().timeMillis() <= period.to().timeMillis())
                     .toList();
-            return new VerificationReport.VerifiedTimeline(head, periods, objectCount);
+            return new VerificationReport.VerifiedTimeline(head, periods, objectCount, historyBytes);
         }
 
         private void checkHeadMarkers() throws IOException {
@@ -317,6 +318,7 @@ final class ArchiveVerifier {
             for (Map.Entry<String, List<ObjectStore.ListedObject>> file : files.entrySet()) {
                 String name = file.getKey();
                 objectCount++;
+                historyBytes += HistoryObjects.storedBytesOf(name);
                 progress.onProgress(timeline.id(), doneSteps, totalSteps);
                 Optional<DamagedObjectException> damage = checkHistoryFile(name, file.getValue());
                 if (damage.isEmpty()) {

@@ -16,8 +16,10 @@ public record VerificationReport(List<VerifiedTimeline> timelines, List<Problem>
     /**
      * @param periods the periods that can be restored without any of the damaged objects
      * @param objectCount the number of objects that were checked
+     * @param historyBytes the size of the history files that the timeline needs. Timelines can share files
      */
-    public record VerifiedTimeline(JournalHead head, List<RestorablePeriod> periods, long objectCount) {}
+    public record VerifiedTimeline(
+            JournalHead head, List<RestorablePeriod> periods, long objectCount, long historyBytes) {}
 
     /**
      * A damaged object.

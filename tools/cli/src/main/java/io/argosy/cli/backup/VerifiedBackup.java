@@ -93,6 +93,7 @@ record VerifiedBackup(
         json.put("id", head.timeline().toString())
                 .put("sealed", head.seal().isPresent())
                 .put("sizeBytes", head.sizeBytes())
+                .put("historyBytes", timeline.historyBytes())
                 .put("checkpoints", head.checkpoints().size())
                 .put("checkedObjects", timeline.objectCount());
         head.parent()

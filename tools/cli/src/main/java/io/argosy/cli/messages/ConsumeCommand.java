@@ -290,7 +290,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             while (consumedCount < count && !(untilEnd && browser.hasReadPreexistingMessages())) {
                 Optional<List<ReceivedMessage>> messages = browser.next(pollTimeout(), untilEnd);
                 if (messages.isEmpty()) {
-                    if (isIdle() && isFinished(browser)) {
+                    boolean awaitsOldMessages = untilEnd && !browser.hasReadPreexistingMessages();
+                    if ((isIdle() || awaitsOldMessages) && isFinished(browser)) {
                         return;
                     }
                     continue;
@@ -312,7 +313,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     /**
      * Returns whether all queues of the topic have been read to their end. Throws if unread messages exist but none
-     * arrives within the timeout, so that a slow cluster is not mistaken for an empty topic.
+     * arrives within the timeout, so that a slow cluster or an unreadable message is not mistaken for an empty topic.
      */
     private boolean isFinished(TopicBrowser browser) {
         if (browser.isAtEnd()) {

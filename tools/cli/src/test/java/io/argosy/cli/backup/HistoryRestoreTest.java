@@ -7,6 +7,7 @@ import static io.argosy.cli.backup.StoredMessages.uncompressedProducer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.cli.Run;
@@ -78,6 +79,8 @@ class HistoryRestoreTest {
             moveWholeLog(primary);
             expected.put(timeBetweenRequests(), orders);
             List<Path> files = historyFiles(primary);
+            long historyBytes =
+                    files.stream().mapToLong(file -> file.toFile().length()).sum();
             primary.runOk("topic truncate orders --yes");
             Map<Position, String> later = primary.sendOrders("later-", 5);
             moveWholeLog(primary);
@@ -85,8 +88,12 @@ class HistoryRestoreTest {
             expected.put(timeBetweenRequests(), later);
             primary.sendOrders("too-late-", 1);
             primary.awaitArchived();
-            Run.of("backup", "verify", "--read", "--from", "file:" + primary.backupDir())
-                    .assertSucceeded();
+            Run verified = Run.of("backup", "verify", "--read", "--from", "file:" + primary.backupDir(), "-o", "json");
+            assertThat(verified.assertSucceeded()
+                            .items()
+                            .at("/0/timelines/0/historyBytes")
+                            .asLong())
+                    .isGreaterThanOrEqualTo(historyBytes);
         }
 
         for (var time : expected.entrySet()) {
@@ -137,6 +144,25 @@ class HistoryRestoreTest {
 
             await().until(() -> files.stream().allMatch(Files::exists));
             assertThat(site.read("orders")).isEqualTo(orders);
+        }
+    }
+
+    @Test
+    void consumeUntilEndFailsIfNeitherAReplicaNorTheBackupHasAFile() throws Exception {
+        try (Site site = withTopics(Site.withOneReplica(root, "site"))) {
+            site.sendOrders("lost-", 20);
+            moveWholeLog(site);
+            List<Path> files = historyFiles(site);
+            site.stopAll();
+            deleteHistoryObjects(site);
+            for (Path file : files) {
+                Files.delete(file);
+            }
+            site.start(firstGroupReplica(1));
+            site.awaitReady();
+
+            site.run("consume orders --until-end --timeout 3s")
+                    .assertFailed(CliExitCodes.NOT_REACHABLE, "has more messages", "argosy cluster status");
         }
     }
 
