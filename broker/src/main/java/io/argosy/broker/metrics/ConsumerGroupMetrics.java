@@ -110,8 +110,7 @@ public final class ConsumerGroupMetrics {
         this.deletedUnreadMessages = new TaggedCounterFamily(
                 registry,
                 "argosy.group.deleted.unread",
-                "Messages deleted before the consumer group read them, because their retention period ended or"
-                        + " the storage was full",
+                "Messages deleted before the consumer group read them, by retention, a lack of space or a truncation",
                 Math::max);
         // This counter follows the current total, so it decreases if the dead-letter topic is deleted.
         this.deadLetters = new TaggedCounterFamily(
