@@ -20,6 +20,7 @@ import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.users.AccessControlCommands;
 import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.cli.users.NamespaceCommand;
+import io.argosy.cli.users.NamespaceLimitChecker;
 import io.argosy.cli.users.UserCommand;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
@@ -81,7 +82,8 @@ final class ClusterSettingsPlanner {
         after.getNamespaceStorageLimitsMap().forEach((name, bytes) -> {
             if (shouldCheckClientImpact()
                     && bytes < oldSettings.getNamespaceStorageLimitsOrDefault(name, Long.MAX_VALUE)) {
-                NamespaceCommand.storageLimitLoss(admin, connection, name, bytes)
+                new NamespaceLimitChecker(admin, connection, name)
+                        .storageLimitLoss(bytes)
                         .ifPresent(loss -> plan.addProblem(loss + ". Raise the limit, or add --force"));
             }
         });

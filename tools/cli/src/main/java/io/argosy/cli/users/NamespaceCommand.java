@@ -9,7 +9,6 @@ import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.SizeLimits;
-import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.basics.ReserveConverter;
 import io.argosy.cli.basics.SizeLimitConverter;
@@ -17,7 +16,6 @@ import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.Namespaces;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,12 +147,13 @@ public final class NamespaceCommand extends ParentCommand {
                 if (!editor.read().getNamespacesList().contains(arguments.name)) {
                     arguments.requireNoClients(admin, connection, editor, client -> !usesQualifiedNames(client));
                 }
+                var limits = new NamespaceLimitChecker(admin, connection, arguments.name);
                 Long bytes = reserveBytes;
                 if (bytes != null) {
-                    requireReservedSpaceFits(admin, connection, arguments.name, bytes);
+                    limits.requireReservesFit(bytes);
                 }
                 if (storageBytes != null && !arguments.confirmed) {
-                    requireNoStorageLoss(admin, connection, arguments.name, storageBytes);
+                    limits.requireNoStorageLoss(storageBytes);
                 }
                 editor.change(draft -> {
                     if (!draft.settings.getNamespacesList().contains(arguments.name)) {
@@ -212,9 +211,9 @@ public final class NamespaceCommand extends ParentCommand {
             CommandFailure.throwUsageErrorIf(
                     reserve.isEmpty() && storage.isEmpty(), "nothing to change: specify --reserve or --storage");
             try (AdminClient admin = connection.openAdminClient()) {
-                reserve.ifPresent(bytes -> requireReservedSpaceFits(admin, connection, name, bytes));
-                storage.filter(any -> !confirmed)
-                        .ifPresent(bytes -> requireNoStorageLoss(admin, connection, name, bytes));
+                var limits = new NamespaceLimitChecker(admin, connection, name);
+                reserve.ifPresent(limits::requireReservesFit);
+                storage.filter(any -> !confirmed).ifPresent(limits::requireNoStorageLoss);
                 new ClusterSettingsEditor(admin, connection::printNote).change(draft -> {
                     CommandFailure.rejectIfPresent(
                             !draft.settings.getNamespacesList().contains(name),
@@ -264,66 +263,6 @@ public final class NamespaceCommand extends ParentCommand {
             settings.removeNamespaceReserves(namespace);
         } else {
             settings.putNamespaceReserves(namespace, bytes);
-        }
-    }
-
-    /** Describes the loss if the namespace's topics retain more than the limit in some broker group. */
-    public static Optional<String> storageLimitLoss(
-            AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
-        if (limitBytes == 0) {
-            return Optional.empty();
-        }
-        var topics = new BrokerGroupFanOut(connection::printNote)
-                .queryWithLeaderCheck(
-                        admin,
-                        admin.groups(),
-                        brokerGroup -> admin.forGroup(brokerGroup).topics(namespace + "%", true));
-        for (var part : topics) {
-            long retained = part.response().stream()
-                    .flatMap(topic -> topic.statistics().stream())
-                    .mapToLong(figures -> figures.getSpace().getRetainedBytes())
-                    .sum();
-            if (retained > limitBytes) {
-                return Optional.of("the topics of namespace " + namespace + " retain "
-                        + TextFormatting.formatSize(retained)
-                        + " in broker group " + part.group().name() + ". A limit of " + SizeLimits.format(limitBytes)
-                        + " deletes their oldest messages at once, even unread ones");
-            }
-        }
-        return Optional.empty();
-    }
-
-    private static void requireNoStorageLoss(
-            AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
-        storageLimitLoss(admin, connection, namespace, limitBytes).ifPresent(loss -> {
-            throw CommandFailure.rejected(
-                    "nothing was changed: " + loss + ". Add --yes to confirm this for " + connection.clusterLabel());
-        });
-    }
-
-    /** Fails if the namespace's topics have already reserved more than the limit in some broker group. */
-    private static void requireReservedSpaceFits(
-            AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
-        if (limitBytes == 0) {
-            return;
-        }
-        var topics = new BrokerGroupFanOut(connection::printNote)
-                .queryWithLeaderCheck(
-                        admin,
-                        admin.groups(),
-                        brokerGroup -> admin.forGroup(brokerGroup).topics());
-        for (var part : topics) {
-            long reserved = part.response().stream()
-                    .filter(topic -> Namespaces.prefixOf(topic.getName()).equals(namespace))
-                    .mapToLong(TopicInfo::getReserveBytes)
-                    .sum();
-            CommandFailure.rejectIfPresent(
-                    reserved > limitBytes,
-                    "nothing was changed: the topics of namespace " + namespace + " have reserved "
-                            + ReserveConverter.format(reserved)
-                            + " in broker group " + part.group().name() + ", which is more than "
-                            + ReserveConverter.format(limitBytes)
-                            + ". Lower their reserves first with 'argosy topic alter --reserve SIZE TOPIC'");
         }
     }
 

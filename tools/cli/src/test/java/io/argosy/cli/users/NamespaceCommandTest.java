@@ -42,6 +42,20 @@ final class NamespaceCommandTest {
     }
 
     @Test
+    void deadLetterQueueCountsAgainstTheStorageLimitOfItsNamespace() {
+        cluster.runOk("namespace create shop");
+        cluster.runOk("topic create shop%orders --queues 1");
+        cluster.runOk("group create shop%billing");
+        cluster.runOk("produce shop%orders --count 1 --size 8KiB");
+        cluster.runOk("group seek --to-earliest shop%billing shop%orders");
+        cluster.runOk("dlq move shop%billing shop%orders 0 0");
+        cluster.runOk("topic delete shop%orders --permanent --yes");
+
+        cluster.run("namespace alter shop --storage 2KiB")
+                .assertFailed(CliExitCodes.REJECTED, "deletes their oldest messages");
+    }
+
+    @Test
     void namespaceIsolationCanBeEnabledOnceTheNamespaceHasNoClients() throws IOException {
         cluster.runOk("produce orders -m", "of all", "--namespace", "shop");
         try (ArgosyClient shop = TestClusters.clientBuilder(cluster.endpoints())

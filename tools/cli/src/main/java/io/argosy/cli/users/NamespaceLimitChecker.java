@@ -1,0 +1,75 @@
+package io.argosy.cli.users;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.SizeLimits;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.basics.ReserveConverter;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.wire.name.Namespaces;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * Compares a new limit of a namespace with the sizes of its topics in each broker group, including its dead-letter queues. The
+ * size 0 means no limit.
+ */
+public record NamespaceLimitChecker(AdminClient admin, ClusterConnectionOptions connection, String namespace) {
+
+    private record Excess(String brokerGroup, long bytes) {}
+
+    /** Describes the loss if the topics retain more than the limit. */
+    public Optional<String> storageLimitLoss(long limitBytes) {
+        return findExcess(
+                        limitBytes,
+                        true,
+                        topic -> topic.statistics().stream()
+                                .mapToLong(figures -> figures.getSpace().getRetainedBytes())
+                                .sum())
+                .map(excess -> "the topics of namespace " + namespace + " retain "
+                        + TextFormatting.formatSize(excess.bytes) + " in broker group " + excess.brokerGroup
+                        + ". A limit of " + SizeLimits.format(limitBytes)
+                        + " deletes their oldest messages at once, even unread ones");
+    }
+
+    void requireNoStorageLoss(long limitBytes) {
+        storageLimitLoss(limitBytes).ifPresent(loss -> {
+            throw CommandFailure.rejected(
+                    "nothing was changed: " + loss + ". Add --yes to confirm this for " + connection.clusterLabel());
+        });
+    }
+
+    /** Fails if the topics have already reserved more than the limit. */
+    void requireReservesFit(long limitBytes) {
+        findExcess(limitBytes, false, topic -> topic.settings().getReserveBytes())
+                .ifPresent(excess -> {
+                    throw CommandFailure.rejected("nothing was changed: the topics of namespace " + namespace
+                            + " have reserved " + ReserveConverter.format(excess.bytes) + " in broker group "
+                            + excess.brokerGroup + ", which is more than " + ReserveConverter.format(limitBytes)
+                            + ". Lower their reserves first with 'argosy topic alter --reserve SIZE TOPIC'");
+                });
+    }
+
+    private Optional<Excess> findExcess(long limitBytes, boolean withStatistics, ToLongFunction<ListedTopic> bytesOf) {
+        if (limitBytes == 0) {
+            return Optional.empty();
+        }
+        return new BrokerGroupFanOut(connection::printNote)
+                        .queryWithLeaderCheck(
+                                admin,
+                                admin.groups(),
+                                brokerGroup -> admin.forGroup(brokerGroup).topics("", withStatistics))
+                        .stream()
+                        .map(part -> new Excess(
+                                part.group().name(),
+                                part.response().stream()
+                                        .filter(topic -> Namespaces.prefixOf(topic.name())
+                                                .equals(namespace))
+                                        .mapToLong(bytesOf)
+                                        .sum()))
+                        .filter(total -> total.bytes > limitBytes)
+                        .findFirst();
+    }
+}
