@@ -1,5 +1,6 @@
 package io.argosy.raft;
 
+import io.argosy.wire.grpc.ByteBufferWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -103,21 +104,9 @@ public final class LogEntry {
         return new LogEntry(index, term, type, own.flip(), payloadCrc);
     }
 
-    /**
-     * Writes the payload to the stream. A heap payload is written directly from its backing array, and any other
-     * payload is copied through the scratch array.
-     */
+    /** Writes the payload to the stream, as {@link ByteBufferWriter#write} does. */
     public void writePayload(OutputStream target, byte[] scratch) throws IOException {
-        if (payload.hasArray()) {
-            target.write(payload.array(), payload.arrayOffset() + payload.position(), payload.remaining());
-            return;
-        }
-        ByteBuffer source = payload.duplicate();
-        while (source.hasRemaining()) {
-            int length = Math.min(scratch.length, source.remaining());
-            source.get(scratch, 0, length);
-            target.write(scratch, 0, length);
-        }
+        ByteBufferWriter.write(payload, target, scratch);
     }
 
     public int payloadBytes() {

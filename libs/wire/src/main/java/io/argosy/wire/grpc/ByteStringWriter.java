@@ -36,12 +36,7 @@ final class ByteStringWriter extends ByteOutput {
 
     @Override
     public void write(ByteBuffer part) throws IOException {
-        byte[] transfer = TRANSFER_BUFFER.get();
-        while (part.hasRemaining()) {
-            int length = Math.min(transfer.length, part.remaining());
-            part.get(transfer, 0, length);
-            target.write(transfer, 0, length);
-        }
+        ByteBufferWriter.write(part, target, TRANSFER_BUFFER.get());
     }
 
     @Override
