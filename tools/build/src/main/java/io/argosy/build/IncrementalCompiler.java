@@ -60,7 +60,7 @@ final class IncrementalCompiler {
     boolean compile(List<String> modules) throws IOException {
         Set<String> needed = new HashSet<>();
         for (String module : modules) {
-            needed.addAll(classPath(root.resolve(module).resolve("target/test-classes")));
+            addWithClassPath(root.resolve(module).resolve("target/test-classes"), needed);
         }
         for (SourceSet set : sourceSets) {
             deleteClassesWithoutSource(set);
@@ -73,6 +73,15 @@ final class IncrementalCompiler {
             }
         }
         return true;
+    }
+
+    /** Test classes on a class path can need further ones, which Maven omits because test dependencies are not transitive. */
+    private static void addWithClassPath(Path testClasses, Set<String> needed) throws IOException {
+        for (String entry : classPath(testClasses)) {
+            if (needed.add(entry) && Path.of(entry).endsWith("target/test-classes")) {
+                addWithClassPath(Path.of(entry), needed);
+            }
+        }
     }
 
     private boolean compile(SourceSet set, List<String> types) throws IOException {

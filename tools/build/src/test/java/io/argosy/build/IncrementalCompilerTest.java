@@ -110,6 +110,23 @@ class IncrementalCompilerTest {
         assertThat(compile("lib", false)).contains("one top-level type", "p/Second", "p/Empty");
     }
 
+    /** Maven does not put the test classes that a test jar needs on the class path of its users. */
+    @Test
+    void testsOfAnotherModuleAreCompiledWithTheTestsThatTheyUse() throws IOException {
+        writeFile("pom.xml", "<module>lib</module>\n<module>app</module>\n<module>system</module>\n");
+        writeFile("system/pom.xml", "");
+        writeFile(
+                "app/target/test-classpath",
+                root.resolve("lib/target/test-classes").toString());
+        writeFile(
+                "system/target/test-classpath",
+                root.resolve("app/target/test-classes").toString());
+        writeFile("lib/src/test/java/p/Fixture.java", "package p; class Fixture {}");
+        writeFile("app/src/test/java/p/AppFixture.java", "package p; class AppFixture extends Fixture {}");
+
+        assertThat(compile("system")).contains("Fixture in lib", "AppFixture in app");
+    }
+
     private String compile(String module) throws IOException {
         return compile(module, true);
     }
