@@ -151,7 +151,7 @@ public final class LeaderWiring {
     private final SpaceReporter space;
     private final UnreadDeletionMonitor deletionMonitor;
     private final PendingMessageReader pendingMessages;
-    private final SpaceMonitor reserves;
+    private final SpaceMonitor spaceMonitor;
     private final LogRetention retention;
     private final TopicSpaceGate gate;
     private final OrphanedMessageCanceler orphanedMessageCanceler;
@@ -263,13 +263,13 @@ public final class LeaderWiring {
         deletionMonitor = new UnreadDeletionMonitor(
                 state.consumerGroups(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
-        reserves = new SpaceMonitor(node, state, backlogs, dependencies.retention.capacity());
+        spaceMonitor = new SpaceMonitor(node, state, backlogs, dependencies.retention.capacity());
         var retentionDependencies = new LogRetention.Dependencies(
                 node,
                 dependencies.log,
                 state,
                 proposer,
-                reserves,
+                spaceMonitor,
                 service::deadLetterExpiringMessages,
                 new PreTrimCopier(
                         proposer, state, pendingMessages, dependencies.executors.workers(), dependencies.timers, clock),
@@ -278,11 +278,11 @@ public final class LeaderWiring {
                 clock);
         retention = new LogRetention(
                 retentionDependencies, spaceGate -> new SavingRetention(retentionDependencies, spaceGate));
-        space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state);
+        space = new SpaceReporter(node, dependencies.retention, backlogs, spaceMonitor, state);
         gate = new TopicSpaceGate(
                 state,
                 backlogs,
-                reserves::lastLimits,
+                spaceMonitor::lastLimits,
                 retention.gate(),
                 dependencies.timers,
                 () -> leadership.view().isLeader());
@@ -330,7 +330,7 @@ public final class LeaderWiring {
                 clock,
                 dependencies.executors.workers());
         service.setDeadLetterWriteGate(gate);
-        PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastLimits, clock);
+        PendingMessageBudget pendingBudget = new PendingMessageBudget(state, spaceMonitor::lastLimits, clock);
         orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
@@ -441,7 +441,7 @@ public final class LeaderWiring {
         orphanedMessageCanceler.continueScan();
         gate.recheckBlockedTopics();
         deletionMonitor.scan(leadership.view().isLeader());
-        reserves.refreshIfDue(leadership.view().isLeader(), dependencies.nanoClock.getAsLong());
+        spaceMonitor.refreshIfDue(leadership.view().isLeader(), dependencies.nanoClock.getAsLong());
         if (leadership.view().isLeader()) {
             noEffectExplainer.replicateConsumeModes();
             metadataReplicator.flush();
@@ -600,8 +600,8 @@ public final class LeaderWiring {
         return pendingMessages;
     }
 
-    public SpaceMonitor reserves() {
-        return reserves;
+    public SpaceMonitor spaceMonitor() {
+        return spaceMonitor;
     }
 
     /** Returns the gate that every send passes. */
@@ -631,7 +631,8 @@ public final class LeaderWiring {
 
     /** Returns the topics to warn about; none on a follower. Does not block. */
     public List<TopicAtRisk> topicsAtRisk() {
-        return reserves.latestPolicy()
+        return spaceMonitor
+                .latestPolicy()
                 .map(policy -> TopicAtRisk.find(policy, retention.gate().logUsedRatio()))
                 .orElse(List.of());
     }

@@ -37,7 +37,7 @@ final class FloodWorkload implements AutoCloseable {
 
     /**
      * The number of rounds of quiet messages. A round sends about 5 KiB to {@link #QUIET_TOPIC}, 1.5 MiB in total. That is
-     * less than half of the unreserved part of the 6.4 MiB pool, so the topic is protected however large the flood is.
+     * less than half of the unreserved part of the 6.4 MiB that small backlogs keep, so the topic is protected however large the flood is.
      * The messages to {@link #RESERVED_SPACE_TOPIC} add up to 1.5 times the reserve.
      */
     private static final int QUIET_TOPIC_SEND_ROUNDS = 300;

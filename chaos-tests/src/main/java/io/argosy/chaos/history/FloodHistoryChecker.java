@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /**
  * Checks that a busy topic neither evicts nor blocks a quiet one. It knows only what the clients sent and received. The
- * caller must keep the backlogs of the quiet topics within their shares of the reserve pool, so no deletion of an
+ * caller must keep the backlogs of the quiet topics within the space that small backlogs keep, so no deletion of an
  * unread message is excused. Thread-safe.
  */
 public final class FloodHistoryChecker {

@@ -131,7 +131,7 @@ public final class TopicOptions {
     }
 
     /**
-     * Sets aside a part of the reserve pool for the topic's unconsumed messages, in each broker group that hosts it. A
+     * Sets aside a part of the storage for the topic's unconsumed messages, in each broker group that hosts it. A
      * topic with {@link WhenFull#REFUSE} rejects new messages once they fill the reserve. The value 0 removes the reserve.
      */
     public TopicOptions reserveBytes(long bytes) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 
-/** Two broker groups with access control, the superuser {@code root}, and a small reserve pool. */
+/** Two broker groups with access control, the superuser {@code root}, and little space for reserves. */
 abstract class ApplyCluster extends GrowingCluster {
 
     /** Stands for the holder of the cluster secret where a user is expected. */

@@ -63,7 +63,7 @@ final class ChangeSimulation {
         this.groups = new GroupSettingHandler(dependencies, clock);
         this.quotas = new CreationQuotaForecast(dependencies.quotas(), caller.user(), planned);
         NamespaceReserves namespaces = planned.map(NamespaceReserves::of)
-                .orElseGet(dependencies.leader().reserves()::namespaces);
+                .orElseGet(dependencies.leader().spaceMonitor()::namespaces);
         this.reserves = new TopicReserveAdmission(dependencies, () -> namespaces, () -> reservedBytesByNamespacePrefix);
         for (TopicView topic : dependencies.topics().all()) {
             topics.put(topic.name(), topic);

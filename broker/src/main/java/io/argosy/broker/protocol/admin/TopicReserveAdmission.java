@@ -33,12 +33,12 @@ record TopicReserveAdmission(
     TopicReserveAdmission(AdminDependencies dependencies) {
         this(
                 dependencies,
-                () -> dependencies.leader().reserves().namespaces(),
+                () -> dependencies.leader().spaceMonitor().namespaces(),
                 () -> dependencies.topics().reservedBytesByNamespacePrefix());
     }
 
     /**
-     * Returns the permissions that such a request needs. A larger reserve leaves less of the pool for all other topics.
+     * Returns the permissions that such a request needs. A larger reserve leaves less space for all other topics.
      * It therefore needs the permission to manage the cluster, unless the topic's namespace has a limit for reserves.
      *
      * @param reserveBytes the requested reserve; 0 if the request has none
@@ -58,7 +58,7 @@ record TopicReserveAdmission(
 
     /**
      * Passes the requested reserve, with its limits, to {@code then}. Otherwise rejects the request, or forwards it to the
-     * leader, whose pool is the one that counts.
+     * leader, whose limit is the one that counts.
      *
      * @param requested whether the request sets a reserve; if not, {@code then} gets an empty value at once
      */
@@ -81,11 +81,11 @@ record TopicReserveAdmission(
                 : Optional.empty();
     }
 
-    /** The state machine adds up the reserves as they are set, so the pool is extended by the parts without effect. */
+    /** The state machine adds up the reserves as they are set, so their limit is extended by the parts without effect. */
     private TopicReserve reserveWithLimits(String topic, long bytes) {
         return new TopicReserve(
                 bytes,
-                dependencies.leader().reserves().limits().poolBytes() + reservedBytesAboveNamespaceLimits(),
+                dependencies.leader().spaceMonitor().limits().poolBytes() + reservedBytesAboveNamespaceLimits(),
                 namespaceReserves.get().limitBytes(topic));
     }
 
@@ -126,9 +126,9 @@ record TopicReserveAdmission(
     }
 
     private String formatReserveTooLarge(ReserveTooLarge problem) {
-        boolean pool = problem.namespace().isEmpty();
-        long withoutEffect = pool ? reservedBytesAboveNamespaceLimits() : 0;
-        String limit = pool
+        boolean isGroupLimit = problem.namespace().isEmpty();
+        long withoutEffect = isGroupLimit ? reservedBytesAboveNamespaceLimits() : 0;
+        String limit = isGroupLimit
                 ? "the limit for all reserves of broker group " + dependencies.groupName()
                 : "the reserve of namespace " + problem.namespace();
         return "a reserve of " + ByteSizes.format(problem.reserveBytes()) + " does not fit: " + limit + " is "
@@ -140,7 +140,7 @@ record TopicReserveAdmission(
 
     AdminStatus toRejectionStatus(ReserveTooLarge problem) {
         String raise = problem.namespace().isEmpty()
-                ? "enlarge the log: the pool is 10% of the log limit (raft.maxBytes), up to "
+                ? "raise raft.maxBytes: all reserves must fit into 10% of the storage limit, up to "
                         + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX)
                 : "run 'argosy namespace alter --reserve SIZE " + ShellQuoting.quoteLastArgument(problem.namespace())
                         + "'";

@@ -50,7 +50,7 @@ final class UnreadMessageReport {
         risks.forEach((shortensRetention, list) -> list.stream()
                 .limit(ITEMS_PER_LIST_MAX)
                 .forEach(shortensRetention ? response::addRetentionRisks : response::addTopicsAtRisk));
-        leader.reserves().latestPolicy().ifPresent(policy -> response.setRetainedBytes(policy.retainedBytes()));
+        leader.spaceMonitor().latestPolicy().ifPresent(policy -> response.setRetainedBytes(policy.retainedBytes()));
         LocalHistory history = leader.state().localHistory();
         response.setHistoryBytes(history.sizeBytes())
                 .setMissingHistoryFiles(

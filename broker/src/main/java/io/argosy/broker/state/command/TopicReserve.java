@@ -1,7 +1,7 @@
 package io.argosy.broker.state.command;
 
 /**
- * A topic's reserve, as a command sets it. The size of the reserve pool depends on the leader's configuration and disk,
+ * A topic's reserve, as a command sets it. The limit for all reserves depends on the leader's configuration and disk,
  * so the leader puts the limits into the command. Every replica then accepts or rejects the reserve alike, even if
  * several commands are in flight. The limits apply only if the command raises the reserve.
  *

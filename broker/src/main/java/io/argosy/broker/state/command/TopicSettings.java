@@ -22,7 +22,7 @@ import java.util.OptionalInt;
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
  *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
- * 10  reserve (8) and its limits for the pool (8) and the namespace (8), {@link TopicReserve}; from feature level 16 on
+ * 10  reserve (8) and its limits for all reserves (8) and the namespace (8), {@link TopicReserve}; from feature level 16 on
  * 11  default time to live in milliseconds (8), {@link MessagePolicy}; from feature level 18 on
  * 12  deduplication window in milliseconds (8); from feature level 18 on
  * 13  whether the topic is pinned to this broker group (1); from feature level 19 on

@@ -17,7 +17,7 @@ public sealed interface TopicCommandOutcome {
     /**
      * Nothing changed, because the reserve does not fit.
      *
-     * @param namespace the namespace whose limit would be exceeded; empty if the limit is the reserve pool
+     * @param namespace the namespace whose limit would be exceeded; empty for the limit of all reserves
      * @param bytesReservedByOtherTopics the sum of the other reserves that count towards the limit
      */
     record ReserveTooLarge(long reserveBytes, String namespace, long limitBytes, long bytesReservedByOtherTopics)

@@ -27,7 +27,7 @@ public final class TopicLimits {
     /** The retention of a topic whose messages never expire; from feature level 21 on. */
     public static final Duration RETENTION_FOREVER = TopicRetention.FOREVER;
 
-    /** The largest reserve of a topic or namespace, which is also the largest size of the reserve pool. */
+    /** The largest reserve of a topic or namespace, which is also the largest sum of all reserves. */
     public static final long RESERVE_BYTES_MAX = 16L << 30;
 
     /** The most changes in one {@code CheckChanges} request. The check of a change can scan all topics. */

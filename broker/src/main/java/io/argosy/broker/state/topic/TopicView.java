@@ -28,7 +28,7 @@ import java.util.OptionalInt;
  *     {@link io.argosy.broker.state.command.SettingsTimestamp}
  * @param retentionGracePeriod the previous retention, which applies for a grace period after the retention was shortened
  * @param restorableUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
- * @param reserveBytes the part of the reserve pool that is set aside for the topic's unread messages; 0 if none
+ * @param reserveBytes the part of the storage that is set aside for the topic's unread messages; 0 if none
  * @param pinned whether the topic must stay on this broker group alone, because clients identify its queues only by number
  */
 public record TopicView(

@@ -14,7 +14,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Runs the steps of a trim directly, regardless of the sizes of the log and the reserve pool. */
+/** Runs the steps of a trim directly, regardless of the size of the log and the storage limit. */
 public final class TrimFixture {
 
     private TrimFixture() {}

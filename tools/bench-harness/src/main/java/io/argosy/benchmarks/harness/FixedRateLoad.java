@@ -21,7 +21,7 @@ final class FixedRateLoad implements AutoCloseable {
 
     private static final int QUEUES = 4;
 
-    /** The quiet topic gets one of this many messages, so that a full pool spans most of the log. */
+    /** The quiet topic gets one of this many messages, so that its backlog spans most of the log. */
     private static final int SENDS_PER_QUIET_TOPIC_MESSAGE = 8;
 
     private final LoadStatistics statistics = new LoadStatistics();

@@ -29,14 +29,13 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        ReservePoolBenchmark pool =
-                new ReservePoolBenchmark(options.directory(), options.basePort(), options.scaleFactor());
+        var backlog = new MovedBacklogBenchmark(options.directory(), options.basePort(), options.scaleFactor());
         var history = new HistoryBenchmark(options.directory(), options.basePort(), options.scaleFactor());
         for (Part part : parts) {
             System.out.println("==> " + part.name().toLowerCase(Locale.ROOT));
             switch (part) {
-                case LATENCY -> pool.measureLatency(options.megabytesPerSecondOr(40), options.roundsOr(4));
-                case MEMORY -> pool.measureMemory();
+                case LATENCY -> backlog.measureLatency(options.megabytesPerSecondOr(40), options.roundsOr(4));
+                case MEMORY -> backlog.measureMemory();
                 case HISTORY -> history.measureGrowth();
                 case QUEUES -> history.measureManyQueues();
             }

@@ -39,7 +39,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
 
     void addStepsToPlan() {
         Map<String, TopicState> existing = cluster.topics();
-        // Lower reserves first, so that one file can move a part of the reserve pool from one topic to another.
+        // Lower reserves first, so that one file can move reserved space from one topic to another.
         List<Runnable> later = new ArrayList<>();
         plan.desired()
                 .resources(TOPICS)

@@ -20,8 +20,8 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .json("freeBytes", log -> log.space.getFreeBytes())
             .json("limitBytes", log -> log.space.getLimitBytes())
             .json("trimBytes", log -> log.space.getTrimBytes())
-            .json("poolBytes", log -> log.spaceIfReservePoolExists().map(LogSpace::getPoolBytes))
-            .json("poolUsedBytes", log -> log.spaceIfReservePoolExists().map(LogSpace::getPoolUsedBytes))
+            .json("poolBytes", log -> log.spaceIfReservesExist().map(LogSpace::getPoolBytes))
+            .json("poolUsedBytes", log -> log.spaceIfReservesExist().map(LogSpace::getPoolUsedBytes))
             .column("LOG SIZE", log -> TextFormatting.formatSize(log.space.getLogBytes()))
             .column("HISTORY", log -> TextFormatting.formatSize(log.space.getHistoryBytes()))
             .column(
@@ -39,9 +39,9 @@ public record LogUsage(String brokerGroup, LogSpace space) {
                     ColumnLayout.PLAIN.withHideOrder(2))
             .column(
                     "RESERVES USED",
-                    log -> log.spaceIfReservePoolExists()
-                            .map(pool -> TextFormatting.formatSize(pool.getPoolUsedBytes()) + " of "
-                                    + TextFormatting.formatSize(pool.getPoolBytes())),
+                    log -> log.spaceIfReservesExist()
+                            .map(space -> TextFormatting.formatSize(space.getPoolUsedBytes()) + " of "
+                                    + TextFormatting.formatSize(space.getPoolBytes())),
                     ColumnLayout.SPARSE.withHideOrder(3));
 
     /** Returns the logs that the rows of a topic listing report, sorted by broker group. */
@@ -57,7 +57,7 @@ public record LogUsage(String brokerGroup, LogSpace space) {
         return Optional.of(space).filter(LogSpace::hasRetainedBytes).map(LogSpace::getRetainedBytes);
     }
 
-    private Optional<LogSpace> spaceIfReservePoolExists() {
+    private Optional<LogSpace> spaceIfReservesExist() {
         return Optional.of(space).filter(log -> log.getPoolBytes() > 0);
     }
 }

@@ -19,11 +19,11 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Measures the send latency and the broker's memory while a flood pushes the backlog of a quiet topic out of the log
- * and into the reserve pool. benchmarks/README.md describes the method.
+ * and into history files. benchmarks/README.md describes the method.
  *
  * @param dataSizeFactor the factor by which data sizes are multiplied
  */
-record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFactor) {
+record MovedBacklogBenchmark(Path workDirectory, int basePort, double dataSizeFactor) {
 
     private static final int LATENCY_LOG_MEBIBYTES = 768;
     private static final int MEMORY_LOG_MEBIBYTES = 1024;
@@ -31,11 +31,8 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
     /** The rate of the memory benchmark, which must fill a large log twice. */
     private static final double MEMORY_MEGABYTES_PER_SECOND = 200;
 
-    /** The size of the pool, as a fraction of the log limit. */
-    private static final double POOL_TO_LOG_RATIO = 0.1;
-
-    /** The bodies of the quiet topic as a fraction of the pool. The rest of the pool is left for their headers. */
-    private static final double BACKLOG_TO_POOL_RATIO = 0.9;
+    /** The bodies of the quiet topic as a fraction of the limit. With headers, they fit the tenth that small backlogs keep. */
+    private static final double BACKLOG_TO_LIMIT_RATIO = 0.09;
 
     /** The fraction of the log limit at which the oldest messages are deleted. */
     private static final double TRIM_THRESHOLD_RATIO = 0.75;
@@ -44,16 +41,16 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
 
     /** The phases of a round. After the first round, the log is being trimmed in all of them. */
     private enum Phase {
-        /** The quiet messages are being sent, and none has been saved. */
-        EMPTY,
-        /** Each trim saves quiet messages. */
-        FILLING,
-        /** All quiet messages are saved. */
-        FULL
+        /** The quiet messages are being sent, and none has been moved. */
+        UNMOVED,
+        /** Each trim moves quiet messages. */
+        MOVING,
+        /** All quiet messages are moved. */
+        MOVED
     }
 
     private record Sample(
-            Histogram latencyNanos, double peakMebibytes, double savedMessageMebibytes, double externalCpuShare) {
+            Histogram latencyNanos, double peakMebibytes, double movedMessageMebibytes, double externalCpuShare) {
 
         double p99Millis() {
             return latencyNanos.getValueAtPercentile(99) / 1e6;
@@ -65,20 +62,20 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
         List<Map<Phase, Sample>> results = measure(3, LATENCY_LOG_MEBIBYTES, megabytesPerSecond, 0, rounds);
         for (Phase phase : Phase.values()) {
             printSummary(
-                    "send p99, pool " + nameOf(phase) + ", ms",
+                    "send p99, backlog " + nameOf(phase) + ", ms",
                     results,
                     round -> sampleOf(round, phase).p99Millis());
         }
-        for (Phase phase : List.of(Phase.FILLING, Phase.FULL)) {
+        for (Phase phase : List.of(Phase.MOVING, Phase.MOVED)) {
             printSummary(
-                    "ratio of " + nameOf(phase) + " to empty",
+                    "ratio of " + nameOf(phase) + " to unmoved",
                     results,
                     round -> sampleOf(round, phase).p99Millis()
-                            / sampleOf(round, Phase.EMPTY).p99Millis());
+                            / sampleOf(round, Phase.UNMOVED).p99Millis());
         }
     }
 
-    /** Measures the resident memory of one replica in each phase, with a small pool and with one ten times as large. */
+    /** Measures the resident memory of one replica in each phase, with a small backlog and with one ten times as large. */
     void measureMemory() throws Exception {
         for (int factor : List.of(1, 10)) {
             measure(1, factor * MEMORY_LOG_MEBIBYTES, MEMORY_MEGABYTES_PER_SECOND, 1, 1);
@@ -89,10 +86,8 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
     private List<Map<Phase, Sample>> measure(
             int replicas, int logMebibytes, double megabytesPerSecond, int firstRound, int rounds) throws Exception {
         long logBytes = Math.max(1, Math.round(logMebibytes * dataSizeFactor)) << 20;
-        long backlogBytes = (long) (BACKLOG_TO_POOL_RATIO * POOL_TO_LOG_RATIO * logBytes);
-        print(
-                "%d MiB of log, %.0f MiB of pool, %.0f MB/s",
-                logBytes >> 20, POOL_TO_LOG_RATIO * (logBytes >> 20), megabytesPerSecond);
+        long backlogBytes = (long) (BACKLOG_TO_LIMIT_RATIO * logBytes);
+        print("%d MiB of log, %d MiB of backlog, %.0f MB/s", logBytes >> 20, backlogBytes >> 20, megabytesPerSecond);
         List<Map<Phase, Sample>> results = new ArrayList<>();
         try (MeasuredCluster cluster = new MeasuredCluster(workDirectory.resolve("primary"), basePort, replicas)) {
             cluster.start(
@@ -106,12 +101,12 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
                         Sample sample = sample(cluster, load, phase, logBytes, backlogBytes);
                         samples.put(phase, sample);
                         print(
-                                "%-8s pool %-8s p50 %5.1f ms, p99 %6.1f ms, saved %4.0f MiB, resident memory %4.0f MiB, other load %.0f %%",
+                                "%-8s backlog %-8s p50 %5.1f ms, p99 %6.1f ms, moved %4.0f MiB, resident memory %4.0f MiB, other load %.0f %%",
                                 round == 0 ? "warm-up" : "round " + round,
                                 nameOf(phase) + ":",
                                 sample.latencyNanos.getValueAtPercentile(50) / 1e6,
                                 sample.p99Millis(),
-                                sample.savedMessageMebibytes,
+                                sample.movedMessageMebibytes,
                                 sample.peakMebibytes,
                                 100 * sample.externalCpuShare);
                     }
@@ -119,7 +114,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
                         results.add(samples);
                     }
                     cluster.runCli("topic", "delete", topic, "--permanent", "--yes");
-                    MeasuredCluster.await("an empty pool", () -> savedMessageBytes(cluster) == 0);
+                    MeasuredCluster.await("the deletion of the moved messages", () -> movedMessageBytes(cluster) == 0);
                 }
             }
         }
@@ -132,39 +127,40 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
             throws Exception {
         Histogram latencyNanos = new Histogram(3);
         double peakMebibytes = 0;
-        double savedBytes = 0;
+        double movedBytes = 0;
         long startCount = load.acknowledgedCount();
         long pid = cluster.leaderPid();
         ResourceUsageMeter.OpenInterval interval = cluster.resourceUsageMeter().startInterval();
         load.takeLatencies();
         for (boolean over = false; !over; ) {
             DeadlineSleeper.sleepSeconds(SAMPLE_SECONDS);
-            savedBytes = savedMessageBytes(cluster);
-            if (phase == Phase.EMPTY && savedBytes > 0) {
-                break; // The latencies of the first saving belong to the next phase.
+            movedBytes = movedMessageBytes(cluster);
+            if (phase == Phase.UNMOVED && movedBytes > 0) {
+                break; // The latencies of the first move belong to the next phase.
             }
             latencyNanos.add(load.takeLatencies());
             peakMebibytes = Math.max(
                     peakMebibytes,
                     ProcStatReader.ofThisMachine().residentMebibytes(pid).orElseThrow());
             long sentBytes = (load.acknowledgedCount() - startCount) * FixedRateLoad.BODY_BYTES;
-            if (sentBytes > 2 * logBytes || (phase == Phase.FULL && savedBytes < backlogBytes)) {
-                throw new IOException("the pool has " + (long) savedBytes + " of " + backlogBytes + " unread bytes");
+            if (sentBytes > 2 * logBytes || (phase == Phase.MOVED && movedBytes < backlogBytes)) {
+                throw new IOException(
+                        "history files hold " + (long) movedBytes + " of " + backlogBytes + " unread bytes");
             }
             over = switch (phase) {
-                case EMPTY -> false;
-                case FILLING -> savedBytes >= backlogBytes;
-                case FULL -> sentBytes > TRIM_THRESHOLD_RATIO * logBytes / 2;
+                case UNMOVED -> false;
+                case MOVING -> movedBytes >= backlogBytes;
+                case MOVED -> sentBytes > TRIM_THRESHOLD_RATIO * logBytes / 2;
             };
         }
         return new Sample(
                 latencyNanos,
                 peakMebibytes,
-                savedBytes / (1 << 20),
+                movedBytes / (1 << 20),
                 interval.end(0, 0).externalCpuShare());
     }
 
-    private static double savedMessageBytes(MeasuredCluster cluster) throws IOException, InterruptedException {
+    private static double movedMessageBytes(MeasuredCluster cluster) throws IOException, InterruptedException {
         return cluster.leaderMetrics().getOrDefault("argosy_topic_saved_bytes", 0.0);
     }
 
