@@ -2,6 +2,7 @@ package io.argosy.broker.api;
 
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
 import java.util.Optional;
 
 /**
@@ -85,7 +86,20 @@ public interface BatchReader {
     record Result(Optional<BrokerError> error, long nextOffset, Bounds bounds, boolean fromDisk) {}
 
     /** The oldest retained offset of a queue, and the offset that its next message will get. */
-    record Bounds(long minOffset, long maxOffset) {
+    record Bounds(long minOffset, long stableOffset, long maxOffset) {
+
+        public Bounds(long minOffset, long maxOffset) {
+            this(minOffset, maxOffset, maxOffset);
+        }
+
+        /** Reads the stable offset before the end, so that it does not exceed it. */
+        public static Bounds of(QueueOffsetRanges queues, int topicId, int queueId) {
+            return new Bounds(
+                    queues.minOffset(topicId, queueId),
+                    queues.stableOffset(topicId, queueId),
+                    queues.maxOffset(topicId, queueId));
+        }
+
         /** The placeholder value for a response that does not report the queue's minimum and maximum offsets. */
         public static final Bounds NONE = new Bounds(0, 0);
     }

@@ -35,7 +35,12 @@ public interface RecordReader {
     }
 
     /** @param bytesMin compared with the stored size of the messages, which differs a little from their fetched size */
-    record Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax) {}
+    record Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax, boolean readsUncommitted) {
+
+        public Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax) {
+            this(queues, bytesMin, bytesMax, waitMax, false);
+        }
+    }
 
     record QueueRead(QueueName queue, long offset, int bytesMax) {}
 
@@ -93,6 +98,8 @@ public interface RecordReader {
     enum Target {
         START,
         END,
+        /** The first offset of the oldest open transaction, or else the end. */
+        STABLE_END,
         /** The first message whose record time is at least the query's time. */
         TIME,
         /** The first message with the highest record time. */

@@ -216,7 +216,12 @@ record Promoter(
         commands.add(new MarkRestored(
                 nowMillis,
                 dependencies.random().nextLong(MarkRestored.TICKET_SHIFT_MIN, MarkRestored.TICKET_SHIFT_MAX),
-                takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
+                takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty(),
+                /* forcedRecovery= */ false,
+                takeOver
+                        && !request.getExpectedMark().isEmpty()
+                        && losses.isEmpty()
+                        && !dependencies.config().salvage()));
         List<LostEntries> lost = checked.replayResult().salvageLoss().lostEntries();
         if (dependencies.config().salvage() || !lost.isEmpty()) {
             commands.addAll(Salvage.postSalvageCommands(checked.replayResult().salvageLoss(), nowMillis));

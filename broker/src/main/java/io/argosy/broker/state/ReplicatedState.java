@@ -23,6 +23,7 @@ import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import java.util.List;
 
 /**
@@ -45,6 +46,7 @@ public record ReplicatedState(
         ConsumerMetadataTable consumers,
         BackupTable backup,
         RestoreApplier restores,
+        ProducerTransactionTable transactions,
         LocalHistory localHistory) {
 
     public SavedMessageTable savedMessages() {
@@ -91,7 +93,8 @@ public record ReplicatedState(
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BackupTable backup = new BackupTable(store, features);
         queues.onTrim(backup::onLogTrimmed);
-        RestoreApplier restores = new RestoreApplier(store, progress, backup, queues, features);
+        var transactions = new ProducerTransactionTable(store, queues, progress);
+        RestoreApplier restores = new RestoreApplier(store, progress, backup, queues, transactions, features);
         pendingTable.setTicketNumbering(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);
         BrokerStateMachine machine = new BrokerStateMachine(
@@ -103,8 +106,10 @@ public record ReplicatedState(
                         queues,
                         publishApplier,
                         compact,
-                        new RecordBatchApplier(store, topics, queues, features, compact.storedMessageCounters()),
+                        new RecordBatchApplier(
+                                store, topics, queues, features, compact.storedMessageCounters(), transactions),
                         progress,
+                        transactions,
                         enqueueApplier,
                         pendingTable,
                         settings,
@@ -130,6 +135,7 @@ public record ReplicatedState(
                 consumers,
                 backup,
                 restores,
+                transactions,
                 localHistory);
     }
 }

@@ -7,6 +7,7 @@ import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.MessageRowCursor;
 import io.argosy.broker.state.queue.OutdatedRangeException;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.LogEntry;
@@ -103,11 +104,13 @@ public final class BatchLoader {
         }
 
         /** Waits for the message at the offset, as {@link BatchReader.Cursor#awaitAppend} describes. */
-        Runnable awaitAppend(int topicId, int queueId, long offset, Runnable callback) {
+        Runnable awaitAppend(int topicId, int queueId, long offset, boolean readsUncommitted, Runnable callback) {
             usesDisk = false; // The next messages will be in the tail cache.
             Runnable cancel = waiters.add(topicId, queueId, callback);
             // A message may have arrived since the read.
-            if (state.queues().maxOffset(topicId, queueId) > offset || isDeleted(topicId)) {
+            QueueIndex queues = state.queues();
+            if ((readsUncommitted ? queues.maxOffset(topicId, queueId) : queues.stableOffset(topicId, queueId)) > offset
+                    || isDeleted(topicId)) {
                 cancel.run();
                 callback.run();
             }
@@ -143,6 +146,9 @@ public final class BatchLoader {
          */
         Optional<MessageEntry> entryAt(int position) {
             ConsecutiveMessageRange range = ranges.get(position);
+            if (range.isAborted()) {
+                return Optional.of(MessageEntry.SKIPPED);
+            }
             Function<LogEntry, MessageEntry> view = stored -> MessageEntry.of(stored, range.firstOrdinal());
             // The log entry of a copied range can hold messages that compaction has removed.
             Optional<MessageEntry> cached = copies.isCopied(range)

@@ -11,7 +11,6 @@ import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
-import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
@@ -117,7 +116,7 @@ public final class BatchReadService implements BatchReader {
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
                 return offsetOutOfRangeResult(bounds);
             }
-            if (offset >= bounds.maxOffset()) {
+            if (offset >= bounds.stableOffset()) {
                 return Optional.of(new Result(Optional.empty(), offset, bounds, false));
             }
             int rangesMax = RANGES_PER_READ_MIN
@@ -163,12 +162,11 @@ public final class BatchReadService implements BatchReader {
 
         @Override
         public Runnable awaitAppend(Runnable callback) {
-            return session.batches.awaitAppend(topicId, queueId, offset, callback);
+            return session.batches.awaitAppend(topicId, queueId, offset, false, callback);
         }
 
         private Bounds bounds() {
-            QueueIndex queues = reader.state.queues();
-            return new Bounds(queues.minOffset(topicId, queueId), queues.maxOffset(topicId, queueId));
+            return Bounds.of(reader.state.queues(), topicId, queueId);
         }
 
         private Optional<Result> offsetOutOfRangeResult(Bounds bounds) {

@@ -5,6 +5,7 @@ import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.OffsetInterval;
+import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.queue.StoredMessages;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,7 @@ final class LeasedMessageLoader {
         return slice < loadedMessages.size() ? loadedMessages.get(slice) : List.of();
     }
 
-    /** Returns the next gaps of {@link #gapQueueId}, if loading stopped because compaction has removed a leased message. */
+    /** Returns the next gaps of {@link #gapQueueId}, if loading stopped because a leased message is compacted or aborted. */
     List<OffsetInterval> gaps() {
         return gaps;
     }
@@ -149,14 +150,15 @@ final class LeasedMessageLoader {
     private boolean findGaps(LeasedRange slice, List<? extends StoredMessages> messages) {
         long expected = slice.firstOffset();
         for (StoredMessages stored : messages) {
-            if (stored.offset() > expected && expected < slice.firstOffset() + slice.count()) {
+            boolean isLost = stored instanceof StoredMessage message && message.isLost();
+            if ((stored.offset() > expected || isLost) && expected < slice.firstOffset() + slice.count()) {
                 gapQueueId = slice.queue().key.queueId();
                 gaps = queueMessages.gaps(topicId, gapQueueId, expected);
                 break;
             }
             expected = stored.offset() + stored.count();
         }
-        return !gaps.isEmpty();
+        return !gaps.isEmpty() && gaps.get(0).from() < slice.firstOffset() + slice.count();
     }
 
     private static boolean isOversized(StoredMessages message) {

@@ -203,7 +203,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         QueueMessageSource queues = consumeService.queueMessages();
         return switch (query.position()) {
             case BEGINNING -> queues.minOffset(topicId, queueId);
-            case END -> queues.maxOffset(topicId, queueId);
+            case END -> queues.stableOffset(topicId, queueId);
             case TIMESTAMP ->
                 queues.offsetAt(topicId, queueId, query.timestampMillis().orElseThrow());
         };

@@ -179,6 +179,7 @@ final class PullService implements PullByOffsetApi {
                 respondPaused(pause.get());
                 return;
             }
+            long stable = consumeService.queueMessages().stableOffset(topic.topicId(), queueId);
             long max = consumeService.queueMessages().maxOffset(topic.topicId(), queueId);
             long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
             if (requestedOffset > min
@@ -217,13 +218,13 @@ final class PullService implements PullByOffsetApi {
                         ErrorCode.OFFSET_NOT_FOUND,
                         "offset " + nextOffset + " is outside of [" + min + ", " + max + "]",
                         nearest));
-            } else if (nextOffset == max) {
+            } else if (nextOffset >= stable) {
                 memory.release();
                 consumeService.loop().execute(this::park);
             } else if (!memory.reserve()) {
                 consumeService.loop().execute(this::awaitMemory);
             } else {
-                CompletableFuture<Void> unused = scanQueue(max)
+                CompletableFuture<Void> unused = scanQueue(stable)
                         .thenAcceptAsync(
                                 this::onScanned, consumeService.dependencies().workers())
                         .whenComplete((done, failure) -> {
@@ -351,7 +352,7 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void parkWhileLeading() {
-            if (consumeService.queueMessages().maxOffset(topic.topicId(), queueId) > nextOffset) {
+            if (consumeService.queueMessages().stableOffset(topic.topicId(), queueId) > nextOffset) {
                 read();
                 return;
             }

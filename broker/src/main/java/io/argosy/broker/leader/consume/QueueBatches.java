@@ -4,6 +4,7 @@ import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.raft.LogEntry;
 import java.util.ArrayList;
@@ -22,19 +23,20 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
     /**
      * The part of a queue that a response can take.
      *
-     * @param maxOffset the end of the queue
+     * @param maxOffset the end of the messages that may be read
      * @param beginsResponse whether the first batch is exempt from the byte limit
      */
     record Selection(int topicId, int queueId, long offset, long maxOffset, int bytesMax, boolean beginsResponse) {
 
         List<ConsecutiveMessageRange> locate(QueueIndex index) {
-            int messagesMax = (int) Math.min(Integer.MAX_VALUE, maxOffset - offset);
-            var ranges = index.locate(topicId, queueId, offset, messagesMax, RANGES_MAX, bytesMax);
+
+            var ranges = index.locate(
+                    topicId, queueId, new OffsetInterval(offset, maxOffset), Integer.MAX_VALUE, RANGES_MAX, bytesMax);
             // Clients skip the gaps of compaction, and must not skip messages that were deleted meanwhile.
             if (index.minOffset(topicId, queueId) > offset) {
                 return List.of();
             }
-            ranges.removeIf(range -> range.baseOffset() >= maxOffset);
+
             // The last batch would be read only to be discarded.
             return (!beginsResponse || ranges.size() > 1) && batchBytesMin(ranges) > bytesMax
                     ? ranges.subList(0, ranges.size() - 1)
@@ -71,7 +73,7 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
     private static long batchBytesMin(List<ConsecutiveMessageRange> ranges) {
         long total = 0;
         for (ConsecutiveMessageRange range : ranges) {
-            total += range.isRecordBatch()
+            total += range.isRecordBatch() && !range.isAborted()
                     ? range.sizeBytes() - LogEntry.HEADER_BYTES - PublishRecords.OVERHEAD_BYTES
                     : 0;
         }

@@ -49,6 +49,10 @@ final class RecordFetch {
         final QueueRead request;
         int topicId = UNKNOWN;
         Bounds bounds = Bounds.NONE;
+
+        /** The end of the messages that the request may read. */
+        long readableEnd;
+
         boolean paused;
         Optional<BrokerError> error = Optional.empty();
 
@@ -64,7 +68,7 @@ final class RecordFetch {
         }
 
         Selection selectNext(int bytesMax, boolean beginsResponse) {
-            return new Selection(topicId, id(), nextOffset, bounds.maxOffset(), bytesMax, beginsResponse);
+            return new Selection(topicId, id(), nextOffset, readableEnd, bytesMax, beginsResponse);
         }
 
         int id() {
@@ -72,7 +76,7 @@ final class RecordFetch {
         }
 
         boolean hasMessages() {
-            return error.isEmpty() && !paused && request.offset() < bounds.maxOffset();
+            return error.isEmpty() && !paused && request.offset() < readableEnd;
         }
     }
 
@@ -209,8 +213,8 @@ final class RecordFetch {
     private Optional<BrokerError> check(QueueState queue, int topicId) {
         // The offset must not be applied to a topic that was re-created during the wait.
         queue.topicId = queue.topicId == UNKNOWN ? topicId : queue.topicId;
-        queue.bounds =
-                new Bounds(index.minOffset(queue.topicId, queue.id()), index.maxOffset(queue.topicId, queue.id()));
+        queue.bounds = Bounds.of(index, queue.topicId, queue.id());
+        queue.readableEnd = request.readsUncommitted() ? queue.bounds.maxOffset() : queue.bounds.stableOffset();
         service.requireTopic(queue.topicId);
         long offset = queue.request.offset();
         return offset < queue.bounds.minOffset() || offset > queue.bounds.maxOffset()
@@ -246,8 +250,8 @@ final class RecordFetch {
         Set<Long> awaited = new HashSet<>();
         for (QueueState queue : queues) {
             if (!queue.paused && awaited.add((long) queue.topicId << 32 | queue.id())) {
-                waitCancellations.add(
-                        session.batches.awaitAppend(queue.topicId, queue.id(), queue.bounds.maxOffset(), wake));
+                waitCancellations.add(session.batches.awaitAppend(
+                        queue.topicId, queue.id(), queue.readableEnd, request.readsUncommitted(), wake));
             }
         }
         wakeAfter(remainingNanos());
@@ -406,7 +410,7 @@ final class RecordFetch {
         List<Selection> expected = new ArrayList<>();
         for (int i = 0; i < queues.size(); i++) {
             QueueState queue = queues.get((firstPosition + visitedCount + i) % queues.size());
-            if (queue.hasMessages() && queue.nextOffset < queue.bounds.maxOffset()) {
+            if (queue.hasMessages() && queue.nextOffset < queue.readableEnd) {
                 expected.add(queue.selectNext(Math.min(bytesMax, queue.request.bytesMax()), false));
             }
         }

@@ -91,6 +91,7 @@ final class RecordOffsetLookup {
             int queueId = query.queue().queueId();
             Optional<OffsetResult> result = switch (query.target()) {
                 case START -> Optional.of(OffsetResult.of(index.minOffset(topicId, queueId), -1));
+                case STABLE_END -> Optional.of(OffsetResult.of(index.stableOffset(topicId, queueId), -1));
                 case END ->
                     Optional.of(OffsetResult.of(
                             service.restorePoints
@@ -124,7 +125,7 @@ final class RecordOffsetLookup {
             this.topicId = topicId;
             queueId = query.queue().queueId();
             wantsHighest = query.target() == Target.HIGHEST_TIME;
-            endOffset = index.maxOffset(topicId, queueId);
+            endOffset = index.stableOffset(topicId, queueId);
             wantedMillis = wantsHighest
                     ? index.rangeBefore(topicId, queueId, endOffset)
                             .map(ConsecutiveMessageRange::highestRecordTimeSoFarMillis)

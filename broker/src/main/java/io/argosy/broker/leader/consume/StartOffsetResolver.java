@@ -65,7 +65,7 @@ final class StartOffsetResolver {
         List<Long> starts = IntStream.range(0, topic.queueCount())
                 .mapToObj(queueId -> allNew
                         ? queues.minOffset(topic.topicId(), queueId)
-                        : queues.maxOffset(topic.topicId(), queueId))
+                        : queues.stableOffset(topic.topicId(), queueId))
                 .toList();
         Runnable committed = () -> {
             awaitedTopics.remove(PerUserLruCache.key(group, topic.name()));

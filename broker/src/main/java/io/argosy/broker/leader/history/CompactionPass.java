@@ -110,7 +110,7 @@ final class CompactionPass {
             }
             for (int i = 0; i < part.ranges().size(); i++) {
                 SelectedRange next = part.ranges().get(i);
-                if (!next.range().isGap()) {
+                if (!next.range().isGap() && !queues.isAborted(topic.topicId(), next.queueId(), next.range())) {
                     MessageEntry.of(payloads.payloadAt(i))
                             .forEachKey(
                                     next.range(),
@@ -160,9 +160,18 @@ final class CompactionPass {
             return List.of(row);
         }
         // Every gap is followed by a message, so that each reader reaches the end of the queue.
-        long newestOffset = queues.maxOffset(topic.topicId(), selected.queueId()) - 1;
-        BitSet removed = new BitSet();
+        long newestOffset = queues.stableOffset(topic.topicId(), selected.queueId()) - 1;
         MessageEntry entry = MessageEntry.of(row.payload());
+        if (entry.isLost()
+                ? range.transaction() != ConsecutiveMessageRange.NO_TRANSACTION
+                : queues.isAborted(topic.topicId(), selected.queueId(), range)) {
+            // A placeholder needs no row that marks it as aborted.
+            return List.of(
+                    range.endOffset() <= newestOffset
+                            ? JobRow.ofGap(selected.with(range.toGap()))
+                            : new JobRow(selected, MessageEntry.SKIPPED.slice(range, topic.name())));
+        }
+        BitSet removed = new BitSet();
         entry.forEachKey(range, (offset, bytes, isTombstone) -> {
             KeyOffsetMap.Key key = map.keyOf(selected.queueId(), bytes);
             if (map.covers(key) && offset < newestOffset) {

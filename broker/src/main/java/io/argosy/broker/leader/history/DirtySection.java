@@ -5,7 +5,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 
 /**
- * The messages of a topic that no pass has mapped yet, and that are older than its minimum compaction lag.
+ * The messages of a topic that no pass has mapped yet, and that are older than its minimum compaction lag and its open transactions.
  *
  * @param firstOffsets where the section begins, by queue ID
  * @param endIndex the log index at which the section ends
@@ -21,8 +21,11 @@ record DirtySection(long[] firstOffsets, long offsetCount, long endIndex, long e
         long cleanIndex = queues.history().manifest().compactionOf(topicId).cleanIndex();
         long minLagMillis = topic.compaction().minLag().toMillis();
         long endIndex = appliedIndex;
-        for (int queueId = 0; minLagMillis > 0 && queueId < topic.queueCount(); queueId++) {
-            long tooYoung = queues.offsetAt(topicId, queueId, nowMillis - minLagMillis + 1);
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            long stable = queues.stableOffset(topicId, queueId);
+            long tooYoung = minLagMillis == 0
+                    ? stable
+                    : Math.min(stable, queues.offsetAt(topicId, queueId, nowMillis - minLagMillis + 1));
             endIndex = Math.min(
                     endIndex,
                     queues.firstMessageAtOrAfter(topicId, queueId, tooYoung)

@@ -793,7 +793,7 @@ public final class LeaderSubscriptions {
     private List<QueueSnapshot> readQueues(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
         List<QueueSnapshot> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            long end = context.queueMessages().maxOffset(topic.topicId(), queueId);
+            long end = context.queueMessages().stableOffset(topic.topicId(), queueId);
             // Set the consumer group's start offset in this queue. An empty queue can be left out, except in two cases.
             // First, if the topic keeps unread messages, because it keeps them only for groups that have an offset.
             // Second, if the group starts at the latest message, because a future leader would choose a later offset

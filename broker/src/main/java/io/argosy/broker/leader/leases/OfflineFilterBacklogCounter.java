@@ -149,7 +149,7 @@ public final class OfflineFilterBacklogCounter {
         QueueProgress progress = leases.groupTable()
                 .copyProgress(new GroupQueueKey(group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
-        long end = leases.queueMessages().maxOffset(topicId, queueId);
+        long end = leases.queueMessages().stableOffset(topicId, queueId);
         CompletableFuture<?> unused = leases.scanner()
                 .scanQueue(
                         topicId,

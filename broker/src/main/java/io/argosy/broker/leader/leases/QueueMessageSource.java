@@ -24,7 +24,7 @@ public interface QueueMessageSource extends QueueOffsetRanges {
      */
     CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
 
-    /** Returns the next gaps that compaction has left at or after the offset. It does a bounded amount of work. */
+    /** Returns the next gaps and aborted ranges at or after the offset. It does a bounded amount of work. */
     default List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
         return List.of();
     }
@@ -74,6 +74,11 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             }
 
             @Override
+            public long stableOffset(int topicId, int queueId) {
+                return index.stableOffset(topicId, queueId);
+            }
+
+            @Override
             public long offsetAt(int topicId, int queueId, long timestampMillis) {
                 return index.offsetAt(topicId, queueId, timestampMillis);
             }
@@ -103,7 +108,7 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             public long[] deadlines(int topicId, int queueId, long offset, int count) {
                 long[] deadlines = new long[count];
                 Arrays.fill(deadlines, ConsecutiveMessageRange.NO_DEADLINE);
-                long existingEnd = Math.min(offset + count, index.maxOffset(topicId, queueId));
+                long existingEnd = Math.min(offset + count, index.stableOffset(topicId, queueId));
                 List<ConsecutiveMessageRange> ranges = index.locate(topicId, queueId, offset, count);
                 for (ConsecutiveMessageRange range : ranges) {
                     for (long at = range.baseOffset(); at < Math.min(range.endOffset(), offset + count); at++) {

@@ -90,7 +90,7 @@ public final class TopicSpaceGate implements WriteGate {
         this.logSpace = logSpace;
         this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, timers);
         this.leading = leading;
-        queues.addAppendListener((topicId, queueId, maxOffset) -> topics.topic(topicId)
+        queues.addAppendListener((topicId, queueId, stableOffset) -> topics.topic(topicId)
                 .map(backlogs::withCurrentProtection)
                 .filter(TopicBacklog::hasUndeletableMessages)
                 .ifPresent(topicsWithNewMessages::add));

@@ -97,7 +97,8 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         if (isPaused()) {
             waitMax = Duration.ofNanos(Math.min(waitMax.toNanos(), quotaDelayNanos));
         }
-        var read = new RecordReader.Request(queues, request.minBytes(), request.maxBytes(), waitMax);
+        var read = new RecordReader.Request(
+                queues, request.minBytes(), request.maxBytes(), waitMax, request.isolationLevel() != READ_COMMITTED);
         call.onCancel(() -> takeRecords().values().forEach(ByteBuf::release));
         call.onDrain(session().fetch(call.context(), read, this, this));
     }
@@ -281,7 +282,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
                             partition.partition(),
                             error,
                             bounds.maxOffset(),
-                            bounds.maxOffset(),
+                            bounds.stableOffset(),
                             bounds.minOffset(),
                             aborted,
                             NONE,

@@ -413,6 +413,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         end(
                                 KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER,
                                 "the batch does not follow the producer's last stored batch");
+                    case NO_TRANSACTION ->
+                        end(KafkaError.INVALID_PRODUCER_EPOCH, "the producer has no open transaction");
+                    case TRANSACTION_TOO_LARGE ->
+                        end(KafkaError.INVALID_RECORD, "the user has too many open transactions");
                     case NO_SUCH_QUEUE -> end(KafkaError.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted");
                 }
             }

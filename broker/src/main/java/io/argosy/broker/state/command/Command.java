@@ -121,7 +121,9 @@ public interface Command {
         /** Makes staged history files live, in place of log entries or of other files. */
         COMMIT_FILES(42),
         /** Deletes a history file. */
-        DROP_FILE(43);
+        DROP_FILE(43),
+        /** Begins or ends a transaction of a Kafka producer, or changes that producer. */
+        PRODUCER_TRANSACTION(44);
 
         private static final Kind[] VALUES = values();
 

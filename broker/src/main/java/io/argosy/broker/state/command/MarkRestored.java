@@ -1,5 +1,6 @@
 package io.argosy.broker.state.command;
 
+import io.argosy.broker.state.command.Command.Kind;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -15,9 +16,14 @@ import java.util.UUID;
  * @param continuedTimeline the backup timeline that this broker group continues; empty for an independent copy, whose
  *     backup is turned off
  * @param forcedRecovery if true, the backup is left as it is. Needs feature level 21
+ * @param lossless whether the restore completes a hand-over, so that Kafka transactions continue. Older versions ignore it
  */
 public record MarkRestored(
-        long timestampMillis, long pendingMessageTicketShift, Optional<UUID> continuedTimeline, boolean forcedRecovery)
+        long timestampMillis,
+        long pendingMessageTicketShift,
+        Optional<UUID> continuedTimeline,
+        boolean forcedRecovery,
+        boolean lossless)
         implements Command {
 
     /** The shift must be random, so that two restores of one backup do not issue the same tickets. */
@@ -30,6 +36,14 @@ public record MarkRestored(
         this(timestampMillis, pendingMessageTicketShift, continuedTimeline, false);
     }
 
+    public MarkRestored(
+            long timestampMillis,
+            long pendingMessageTicketShift,
+            Optional<UUID> continuedTimeline,
+            boolean forcedRecovery) {
+        this(timestampMillis, pendingMessageTicketShift, continuedTimeline, forcedRecovery, false);
+    }
+
     @Override
     public Kind kind() {
         return Kind.RESTORED;
@@ -37,13 +51,13 @@ public record MarkRestored(
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload =
-                CommandCodec.allocate(this, 8 + (continuedTimeline.isPresent() ? 16 : 0) + (forcedRecovery ? 1 : 0));
+        ByteBuffer payload = CommandCodec.allocate(
+                this, 8 + (continuedTimeline.isPresent() ? 16 : 0) + (forcedRecovery || lossless ? 1 : 0));
         payload.putLong(pendingMessageTicketShift);
         continuedTimeline.ifPresent(
                 id -> payload.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits()));
-        if (forcedRecovery) {
-            payload.put((byte) 1);
+        if (forcedRecovery || lossless) {
+            payload.put((byte) (forcedRecovery ? 1 : 2));
         }
         return payload.flip();
     }
@@ -57,6 +71,7 @@ public record MarkRestored(
                         timestampMillis,
                         rest.getLong(),
                         rest.remaining() > 1 ? Optional.of(new UUID(rest.getLong(), rest.getLong())) : Optional.empty(),
-                        rest.hasRemaining() && rest.get() == 1));
+                        rest.hasRemaining() && rest.get(rest.position()) == 1,
+                        rest.hasRemaining() && rest.get() == 2));
     }
 }

@@ -278,6 +278,7 @@
  * </pre>
  *
  * DELETE_BEFORE, ADD_FILE, COMMIT_FILES and DROP_FILE are laid out in {@code io.argosy.broker.state.history}.
+ * PRODUCER_TRANSACTION is laid out in {@code io.argosy.broker.state.transaction}.
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP, FORGET_TOPIC and
  * STORE_GENERATION are laid out in {@code io.argosy.broker.state.group}.
  */

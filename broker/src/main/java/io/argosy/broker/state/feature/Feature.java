@@ -202,6 +202,8 @@ public enum Feature {
     LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers"),
     /** Restores and forced recoveries are stored and remove Kafka members, and Kafka commits store their epoch. */
     RESTORE_POINTS(21, "consumers keep running through restores and forced recoveries"),
+    /** Kafka producers can send records and commit consumer offsets in transactions. */
+    KAFKA_TRANSACTIONS(21, "Kafka transactions"),
     /** Each queue has a stored start offset, and retained messages move from the log to history files before a trim. */
     HISTORY_FILES(21, "retention per topic, truncation, compaction and history files");
 

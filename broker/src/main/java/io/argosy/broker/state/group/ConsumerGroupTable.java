@@ -40,6 +40,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
@@ -73,6 +74,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
     private final Predicate<Feature> featureEnabled;
+    private Consumer<GroupQueueKey> positionListener = queue -> {};
     private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
     private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
     private int lastGroupId;
@@ -245,6 +247,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** Returns the epoch in which this broker group coordinates Kafka consumer groups, or {@code NO_EPOCH}. */
     public long coordinatorEpoch() {
         return coordinatorEpoch.getAsLong();
+    }
+
+    /** Sets the listener for committed offsets and resets. Call it before the first entry is applied. */
+    public void onPositionSet(Consumer<GroupQueueKey> listener) {
+        positionListener = listener;
     }
 
     /** Call it before the first entry is applied. */
@@ -678,7 +685,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         group.topicIdsWithDirtyFilters.remove(topicId);
     }
 
-    synchronized void apply(UpdateConsumerProgress command, long entryTimeMillis) {
+    public synchronized void apply(UpdateConsumerProgress command, long entryTimeMillis) {
         for (String name : command.groups()) {
             if (!groups.containsKey(name)) {
                 create(name, entryTimeMillis);
@@ -697,6 +704,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = groups.get(ref.group());
         if (group == null) {
             throw new IllegalStateException("change for a group that its command does not name: " + ref);
+        }
+        if (change instanceof CommittedOffset
+                || change instanceof ProgressChange.OffsetReset
+                || change instanceof ProgressChange.Skipped) {
+            positionListener.accept(ref);
         }
         int groupId = group.stored.groupId();
         Map<Integer, AppliedQueue> queues =

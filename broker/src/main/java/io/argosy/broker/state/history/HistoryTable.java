@@ -43,6 +43,7 @@ public final class HistoryTable implements CommandApplier {
     private final StartOffsets startOffsets;
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.HISTORY);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private Consumer<CompactionProgress> compactionListener = progress -> {};
     private volatile HistoryManifest visible;
 
     /** The applier thread's view, which includes the command that is not written yet. */
@@ -73,6 +74,11 @@ public final class HistoryTable implements CommandApplier {
         ByteBuffer row = ByteBuffer.wrap(store.get(Family.HISTORY, MANIFEST_KEY).orElseGet(() -> new byte[16]));
         return new HistoryManifest(
                 row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files), Map.copyOf(compactions));
+    }
+
+    /** Sets the listener that gets a topic's previous progress while a compaction commit is applied. */
+    public void beforeCompactionCommit(Consumer<CompactionProgress> listener) {
+        compactionListener = listener;
     }
 
     /** Does not block. */
@@ -206,6 +212,7 @@ public final class HistoryTable implements CommandApplier {
                                 key(COMPACTION_PREFIX, progress.topicId()),
                                 progress.writeTo(ByteBuffer.allocate(CompactionProgress.ENCODED_BYTES))
                                         .array());
+                        compactionListener.accept(applied.compactionOf(progress.topicId()));
                         updateCompactions(all -> all.put(progress.topicId(), progress));
                     });
         }

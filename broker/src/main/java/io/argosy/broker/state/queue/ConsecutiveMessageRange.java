@@ -17,6 +17,7 @@ import java.util.Optional;
  * <pre>
  * field         offset  sizeBytes  meaning
  * version            0          1  1; 2 if a message has a message group; 3 if the entry has other messages too; 4 for a gap;
+ *                                  5 and 6: as 1 and 3, in a Kafka transaction;
  *                                  plus 0x08 if recordTimes is present;
  *                                  plus 0x10 if size is present, and plus 0x20 if bytesBefore is present;
  *                                  plus 0x40 if all messages have one time to live, or 0x80 if they differ
@@ -31,6 +32,7 @@ import java.util.Optional;
  * ttls                   0, 8, 8n  time to live in milliseconds, or 0 for none; from feature level 18 on
  * recordTimes               0, 16  the highest record time of a record batch, or -2^63 for other messages; then the
  *                                  highest record time of the queue so far; from feature level 19 on
+ * transaction                0, 8  the log index of its BEGIN; from feature level 21 on
  * size                    0, 2, 4  the bytes of log that the messages take; 4 bytes if the highest bit is set
  * bytesBefore                0, 8  the sum of the sizes of all earlier ranges of the queue
  * </pre>
@@ -49,6 +51,9 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     /** The deadline of a message without a time to live. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
+    /** The transaction of messages that are not part of a Kafka transaction. */
+    public static final long NO_TRANSACTION = 0;
+
     /** The batch time of messages that are not a record batch. */
     static final long NO_BATCH_TIME = Long.MIN_VALUE;
 
@@ -56,6 +61,8 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     private static final byte VERSION_WITH_GROUP_HASHES = 2;
     private static final byte VERSION_MULTI_QUEUE = 3;
     private static final byte VERSION_GAP = 4;
+    private static final byte VERSION_TRANSACTIONAL = 5;
+    private static final byte VERSION_TRANSACTIONAL_MULTI_QUEUE = 6;
     private static final int VERSION_MASK = 0x07;
     private static final int HAS_RECORD_TIMES_FLAG = 0x08;
     private static final int RECORD_TIMES_BYTES = 2 * Long.BYTES;
@@ -76,13 +83,16 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     private final byte[] encodedRow;
     private final int skippedLeadingMessages;
     private final int count;
+    private final boolean aborted;
 
     private ConsecutiveMessageRange(
             long baseOffset,
             long queueBytesBeforeBaseOffset,
             byte[] encodedRow,
             int skippedLeadingMessages,
-            int count) {
+            int count,
+            boolean aborted) {
+        this.aborted = aborted;
         this.baseOffset = baseOffset;
         this.queueBytesBeforeBaseOffset = queueBytesBeforeBaseOffset;
         this.encodedRow = encodedRow;
@@ -171,6 +181,44 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
                 .put(range, position, range.length - position)
                 .put(0, (byte) (range[0] | HAS_RECORD_TIMES_FLAG))
                 .array();
+    }
+
+    /** Returns an encoded range of a record batch with its transaction. Add the record times first. */
+    static byte[] withTransaction(byte[] range, long beginIndex) {
+        if (beginIndex == NO_TRANSACTION) {
+            return range;
+        }
+        int position = sizePosition(range, 0);
+        int version = (range[0] & VERSION_MASK) == VERSION_MULTI_QUEUE
+                ? VERSION_TRANSACTIONAL_MULTI_QUEUE
+                : VERSION_TRANSACTIONAL;
+        return ByteBuffer.allocate(range.length + Long.BYTES)
+                .put(range, 0, position)
+                .putLong(beginIndex)
+                .put(range, position, range.length - position)
+                .put(0, (byte) ((range[0] & ~VERSION_MASK) | version))
+                .array();
+    }
+
+    /** Returns the log index at which the Kafka transaction of these messages began, or {@link #NO_TRANSACTION}. */
+    public long transaction() {
+        return isTransactionalAt(encodedRow, 0)
+                ? (long) LONG_HANDLE.get(encodedRow, sizePosition(encodedRow, 0) - Long.BYTES)
+                : NO_TRANSACTION;
+    }
+
+    private static boolean isTransactionalAt(byte[] bytes, int position) {
+        return (bytes[position] & VERSION_MASK) >= VERSION_TRANSACTIONAL;
+    }
+
+    /** Returns whether readers must skip these messages. Only the ranges that {@link QueueIndex} locates for readers can say so. */
+    public boolean isAborted() {
+        return aborted;
+    }
+
+    ConsecutiveMessageRange asAborted() {
+        return new ConsecutiveMessageRange(
+                baseOffset, queueBytesBeforeBaseOffset, encodedRow, skippedLeadingMessages, count, true);
     }
 
     /** Returns a result of {@link #encodeMultiQueuePart} in the form that begins a row. */
@@ -292,7 +340,8 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     private static int sizePosition(byte[] bytes, int position) {
         return ttlsEndPosition(bytes, position)
-                + ((bytes[position] & HAS_RECORD_TIMES_FLAG) == 0 ? 0 : RECORD_TIMES_BYTES);
+                + ((bytes[position] & HAS_RECORD_TIMES_FLAG) == 0 ? 0 : RECORD_TIMES_BYTES)
+                + (isTransactionalAt(bytes, position) ? Long.BYTES : 0);
     }
 
     private static int ttlForm(byte version) {
@@ -301,8 +350,8 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     private static void requireRangeAt(byte[] bytes, int position) {
         int version = bytes.length - position < TAGS_POSITION ? 0 : bytes[position] & VERSION_MASK;
-        if (version < VERSION || version > VERSION_GAP) {
-            throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 4");
+        if (version < VERSION || version > VERSION_TRANSACTIONAL_MULTI_QUEUE) {
+            throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 6");
         }
     }
 
@@ -333,7 +382,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         long baseBytes = (value[0] & HAS_BYTES_BEFORE_FLAG) == 0
                 ? previousEndBytes
                 : (long) LONG_HANDLE.get(value, value.length - Long.BYTES);
-        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, wholeCount(value));
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, wholeCount(value), false);
     }
 
     @Override
@@ -343,7 +392,8 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     /** Returns whether the log entry that holds these messages also holds other batches, or was split by compaction. */
     public boolean isMultiQueue() {
-        return (encodedRow[0] & VERSION_MASK) == VERSION_MULTI_QUEUE;
+        int version = encodedRow[0] & VERSION_MASK;
+        return version == VERSION_MULTI_QUEUE || version == VERSION_TRANSACTIONAL_MULTI_QUEUE;
     }
 
     /** Returns the zero-based position of this range's first message among all messages of its log entry. */
@@ -476,7 +526,12 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
             throw new IllegalArgumentException("nothing of " + this + " between " + fromOffset + " and " + toOffset);
         }
         return new ConsecutiveMessageRange(
-                baseOffset, queueBytesBeforeBaseOffset, encodedRow, (int) (from - baseOffset), (int) (to - from));
+                baseOffset,
+                queueBytesBeforeBaseOffset,
+                encodedRow,
+                (int) (from - baseOffset),
+                (int) (to - from),
+                aborted);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ConditionalEnqueue.Cause;
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
@@ -48,6 +49,9 @@ public final class MessageEntry {
 
     /** The size at which {@link #toPlainBatch} stops converting a Kafka batch, which can expand to tens of megabytes. */
     private static final int EXPANDED_RECORDS_BYTES = 1 << 20;
+
+    /** Stands for the records of an aborted transaction, which readers skip as they do lost messages. */
+    public static final MessageEntry SKIPPED = of(new MessagePayload(new MarkLost(0, 0, 0).encode(), 0));
 
     private enum Format {
         INDIVIDUAL,
@@ -121,7 +125,7 @@ public final class MessageEntry {
             case CONFIGURE_GROUP, DELETE_GROUP, DELETED_GROUP, FORGET_TOPIC, KEEP_FILTERS, STORE_GENERATION ->
                 List.of();
             case CONSUME, RECORD_CONSUMERS, WITHDRAW, FORGET, TRIM_LOG, RELEASE_SAVED, RAISE_LEVEL -> List.of();
-            case DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE -> List.of();
+            case DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE, PRODUCER_TRANSACTION -> List.of();
             case CONFIGURE_BACKUP, BACKUP_PROGRESS, BACKUP_TIMELINE, RESTORED -> List.of();
         };
     }

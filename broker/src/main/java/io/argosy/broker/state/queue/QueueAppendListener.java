@@ -8,9 +8,9 @@ package io.argosy.broker.state.queue;
 public interface QueueAppendListener {
 
     /**
-     * Reports that a queue has new readable messages.
+     * Reports that a queue has new messages, or that one of its transactions has ended.
      *
-     * @param maxOffset the offset after the last message of the queue
+     * @param stableOffset see {@link QueueOffsetRanges#stableOffset}
      */
-    void onAppended(int topicId, int queueId, long maxOffset);
+    void onAppended(int topicId, int queueId, long stableOffset);
 }

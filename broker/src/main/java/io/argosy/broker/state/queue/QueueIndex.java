@@ -29,6 +29,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +78,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final HistoryTable history;
     private final MovedIndexRows movedRows;
     private final HistoryUsage historyUsage;
+    private final TransactionalRanges transactions;
     private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
 
     private volatile @Nullable TopicOffsets[] offsetsByTopicId = new @Nullable TopicOffsets[16];
@@ -133,6 +135,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.movedRows = new MovedIndexRows(history, new HistoryReader(history, directory));
         this.historyUsage = new HistoryUsage(history, startOffsets, topics);
         history.onChange(this::cleanAfterCompaction);
+        this.transactions = new TransactionalRanges(store);
+        history.beforeCompactionCommit(before -> transactions.forgetUpToIndex(before.topicId(), before.cleanIndex()));
         this.store = store;
         this.topics = topics;
         this.savedMessages = new SavedMessageTable(store);
@@ -217,6 +221,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return history;
     }
 
+    public TransactionalRanges transactions() {
+        return transactions;
+    }
+
     public HistoryReader historyReader() {
         return movedRows.files();
     }
@@ -259,13 +267,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         visitRemainingRanges(topicId, queueId, new ContiguousRanges(fromOffset, toOffset, visitor));
     }
 
-    /** Returns the gaps among the next ranges from the offset on. It fails as {@link #locate} does. */
+    /** Returns the gaps and aborted ranges among the next ranges from the offset on. It fails as {@link #locate} does. */
     public List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
         List<OffsetInterval> gaps = new ArrayList<>();
         long from = Math.max(offset, minOffset(topicId, queueId));
         int[] rangesLeft = {GAP_SEARCH_RANGES_MAX};
-        visitRanges(topicId, queueId, from, hasGaps(topicId) ? history.endOffset(topicId, queueId) : from, range -> {
-            if (range.isGap()) {
+        visitRanges(topicId, queueId, from, stableOffset(topicId, queueId), range -> {
+            if (range.isGap() || isAborted(topicId, queueId, range)) {
                 gaps.add(new OffsetInterval(Math.max(from, range.baseOffset()), range.endOffset()));
             }
             return --rangesLeft[0] > 0 && range.endOffset() - from < GAP_SEARCH_OFFSETS_MAX;
@@ -393,6 +401,29 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return cache.visibleEndOffsets.get(queueId);
     }
 
+    @Override
+    public long stableOffset(int topicId, int queueId) {
+        return stableOffsetBelow(topicId, queueId, maxOffset(topicId, queueId));
+    }
+
+    /** A transaction is published before its records, so the end offset must be read first. */
+    private long stableOffsetBelow(int topicId, int queueId, long end) {
+        TransactionalRanges.Oldest oldest =
+                transactions.oldestOpen(topicId, queueId).orElse(null);
+        return oldest == null ? end : Math.min(end, Math.max(oldest.firstOffset(), startOffsets.get(topicId, queueId)));
+    }
+
+    /** Returns whether a range's transaction was aborted. That is unknown of deleted messages, so these count as aborted. */
+    public boolean isAborted(int topicId, int queueId, ConsecutiveMessageRange range) {
+        return range.transaction() != ConsecutiveMessageRange.NO_TRANSACTION
+                && (transactions.isAborted(topicId, queueId, range.transaction())
+                        || range.endOffset() <= startOffsets.get(topicId, queueId));
+    }
+
+    private ConsecutiveMessageRange markIfAborted(int topicId, int queueId, ConsecutiveMessageRange range) {
+        return isAborted(topicId, queueId, range) ? range.asAborted() : range;
+    }
+
     /** Reads the queue's end offset, end bytes and highest record time from the store, unless they are cached. */
     private void loadEndOffset(TopicOffsets cache, int topicId, int queueId) {
         if (cache.visibleEndOffsets.get(queueId) != UNKNOWN) {
@@ -416,7 +447,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /**
      * Returns the locations in the log of up to {@code messagesMax} messages from the offset on, without the gaps. An offset
-     * below {@link #minOffset} is raised to it. The result is empty at or after {@link #maxOffset}.
+     * below {@link #minOffset} is raised to it. The result ends at {@link #stableOffset}, and has aborted ranges marked.
      *
      * @throws CorruptEntryException if this replica has no intact copy of the history file with the first message. A later
      *     such file ends the result. Methods that search for an offset can fail in the same way
@@ -433,8 +464,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Like {@link #locate(int, int, long, int, int)}, but ends with the range whose size reaches {@code bytesMax}. */
     public List<ConsecutiveMessageRange> locate(
             int topicId, int queueId, long offset, int messagesMax, int rangesMax, long bytesMax) {
-        long from = Math.max(offset, minOffset(topicId, queueId));
-        long to = messagesMax > 0 ? maxOffset(topicId, queueId) : from;
+        return locate(
+                topicId,
+                queueId,
+                new OffsetInterval(offset, stableOffset(topicId, queueId)),
+                messagesMax,
+                rangesMax,
+                bytesMax);
+    }
+
+    /** Like the other methods, within an interval that can extend to {@link #maxOffset}. */
+    public List<ConsecutiveMessageRange> locate(
+            int topicId, int queueId, OffsetInterval offsets, int messagesMax, int rangesMax, long bytesMax) {
+        long from = Math.max(offsets.from(), minOffset(topicId, queueId));
+        long to = messagesMax > 0 ? offsets.to() : from;
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
         var visitor = new ContiguousRanges(from, to, new Predicate<>() {
             private long messagesLeft = messagesMax;
@@ -447,7 +490,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 }
                 ConsecutiveMessageRange part =
                         range.subRange(from, Math.min(to, Math.max(from, range.baseOffset()) + messagesLeft));
-                ranges.add(part);
+                ranges.add(markIfAborted(topicId, queueId, part));
                 messagesLeft -= part.count();
                 bytesLeft -= part.sizeBytes();
                 return ranges.size() < rangesMax && messagesLeft > 0 && bytesLeft > 0;
@@ -466,8 +509,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         long next = offsetAfterMissingRow(topicId, queueId, visitor.nextOffset());
         return next == Long.MAX_VALUE
-                ? new ArrayList<>()
-                : locate(topicId, queueId, next, messagesMax, rangesMax, bytesMax);
+                ? List.of()
+                : locate(topicId, queueId, new OffsetInterval(next, to), messagesMax, rangesMax, bytesMax);
     }
 
     /**
@@ -547,9 +590,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 : storeTimeMillisAt(topicId, queueId, newest);
     }
 
-    /** Returns the offset of a log entry's message; empty if it was deleted or never appended to this queue. */
+    /** Returns the offset of a log entry's message; empty if it was deleted, was never appended, is aborted or is not stable. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
-        long end = maxOffset(topicId, queueId);
+        long end = stableOffset(topicId, queueId);
         long from = reader.binarySearchOffset(
                 topicId, queueId, minOffset(topicId, queueId), end, range -> range.logIndex() >= logIndex);
         while (from < end) {
@@ -559,7 +602,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             }
             int place = ordinal - located.get().firstOrdinal();
             if (!located.get().isGap() && place >= 0 && place < located.get().count()) {
-                return OptionalLong.of(located.get().baseOffset() + place);
+                return isAborted(topicId, queueId, located.get())
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(located.get().baseOffset() + place);
             }
             from = located.get().endOffset();
         }
@@ -580,15 +625,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return reader.binarySearchOffset(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
     }
 
-    /** Returns the last range of retained messages below the offset; empty if there are none. */
-    public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
+    /** Returns the last range of retained messages below the offset and the stable one; empty if there are none. */
+    public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long wantedOffset) {
+        long offset = Math.min(wantedOffset, stableOffset(topicId, queueId));
         long first = minOffset(topicId, queueId);
         Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, offset);
         while (last.isPresent() && last.get().isGap() && last.get().baseOffset() > first) {
             last = reader.lastRangeBelow(topicId, queueId, last.get().baseOffset());
         }
         return last.filter(range -> !range.isGap() && range.endOffset() > first && offset > first)
-                .map(range -> range.subRange(first, offset));
+                .map(range -> markIfAborted(topicId, queueId, range.subRange(first, offset)));
     }
 
     /**
@@ -768,6 +814,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 count,
                 timestampMillis,
                 NO_BATCH_TIME,
+                ConsecutiveMessageRange.NO_TRANSACTION,
                 tags,
                 groups,
                 ttls,
@@ -788,6 +835,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int count,
             long timestampMillis,
             long maxTimestampMillis,
+            long transaction,
             MessageTtls ttls,
             int sizeBytes,
             boolean sharesEntry) {
@@ -802,6 +850,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                         count,
                         timestampMillis,
                         batchTime,
+                        transaction,
                         none,
                         ttls,
                         sizeBytes)
@@ -813,6 +862,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                         count,
                         timestampMillis,
                         batchTime,
+                        transaction,
                         none,
                         none,
                         ttls,
@@ -827,6 +877,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int count,
             long timestampMillis,
             long batchTimeMillis,
+            long transaction,
             TagHashes tags,
             TagHashes groups,
             MessageTtls ttls,
@@ -837,7 +888,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         buffer.close(topic.topicId(), queueId, logIndex);
         byte[] range = ConsecutiveMessageRange.encode(
                 logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore);
-        range = addRecordTimes(topic, queueId, range, timestampMillis, batchTimeMillis);
+        range = ConsecutiveMessageRange.withTransaction(
+                addRecordTimes(topic, queueId, range, timestampMillis, batchTimeMillis), transaction);
         pendingWrites.put(key(topic.topicId(), queueId, base), addTtls(topic, range, ttls));
         return base;
     }
@@ -854,7 +906,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             MessageTtls ttls,
             int sizeBytes) {
         return appendToBuffer(
-                topic, queueId, logIndex, firstOrdinal, count, timestampMillis, NO_BATCH_TIME, tags, ttls, sizeBytes);
+                topic,
+                queueId,
+                logIndex,
+                firstOrdinal,
+                count,
+                timestampMillis,
+                NO_BATCH_TIME,
+                ConsecutiveMessageRange.NO_TRANSACTION,
+                tags,
+                ttls,
+                sizeBytes);
     }
 
     private long appendToBuffer(
@@ -865,6 +927,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int count,
             long timestampMillis,
             long batchTimeMillis,
+            long transaction,
             TagHashes tags,
             MessageTtls ttls,
             int sizeBytes) {
@@ -872,7 +935,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(
                 logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
-        run = addRecordTimes(topic, queueId, run, timestampMillis, batchTimeMillis);
+        run = ConsecutiveMessageRange.withTransaction(
+                addRecordTimes(topic, queueId, run, timestampMillis, batchTimeMillis), transaction);
         buffer.append(topic.topicId(), queueId, base, bytesBefore, addTtls(topic, run, ttls));
         savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         return base;
@@ -900,6 +964,22 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return ConsecutiveMessageRange.withTtls(range, ttls);
     }
 
+    /** Makes the records of a Kafka transaction readable, or skipped, and notifies the listeners of its queues. */
+    public void endTransaction(long beginIndex, boolean aborted, long logIndex) {
+        for (TransactionalRanges.Queue queue : transactions.end(beginIndex).stream()
+                .sorted(Comparator.comparingInt(TransactionalRanges.Queue::topicId)
+                        .thenComparingInt(TransactionalRanges.Queue::queueId))
+                .toList()) {
+            topics.topicIncludingDeleted(queue.topicId()).ifPresent(topic -> {
+                long end = nextOffset(topic, queue.queueId());
+                markDirty(offsetsOf(topic), queue.topicId(), queue.queueId());
+                if (aborted) {
+                    transactions.markAborted(beginIndex, queue, end, logIndex);
+                }
+            });
+        }
+    }
+
     void finishLogEntry(int topicId, long logIndex) {
         buffer.finishLogEntry(topicId, logIndex);
     }
@@ -907,10 +987,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private long assignOffsets(TopicView topic, int queueId, int count) {
         TopicOffsets cache = offsetsOf(topic);
         long base = nextOffset(topic, queueId);
-        if (!cache.dirty[queueId]) {
-            cache.dirty[queueId] = true;
-            markDirty(topic.topicId(), queueId);
-        }
+        markDirty(cache, topic.topicId(), queueId);
         cache.nextOffsets[queueId] = Math.addExact(base, count);
         appendedCount.add(count);
         return base;
@@ -952,6 +1029,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         dirtyQueueCount = 0;
         trimPointChanged = false;
         cleaner.restart();
+        transactions.reload();
         logBytes.reload(source);
         savedMessages.reload();
         startOffsets.reload(source);
@@ -1023,6 +1101,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private void deleteBefore(DeleteBefore command) {
         for (DeleteBefore.StartOffset start : command.offsets()) {
+            transactions.forgetBelowOffset(
+                    start.topicId(), start.queueId(), startOffsets.get(start.topicId(), start.queueId()));
             nextOffsetOf(start.topicId(), start.queueId())
                     .ifPresent(
                             end -> startOffsets.raise(start.topicId(), start.queueId(), Math.min(start.offset(), end)));
@@ -1039,6 +1119,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         savedMessages.onTopicDeleted(topicId);
         startOffsets.onTopicDeleted(topicId);
         history.onTopicDeleted(topicId);
+        transactions.onTopicDeleted(topicId);
         expiryFloors.onTopicDeleted(topicId);
         expiringTopics.remove(topicId);
         dropOffsets(topicId);
@@ -1051,6 +1132,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         pendingWrites.drainTo(batch);
         savedMessages.writeChanges(batch);
         startOffsets.writeTo(batch);
+        transactions.writeTo(batch);
         if (trimPointChanged) {
             batch.put(
                     Family.META,
@@ -1070,6 +1152,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public void publishChanges() {
         savedMessages.visible(); // Readers must see that messages are saved before they see the trim of their entries.
         buffer.publishToReaders(); // Readers must see the new index rows before the end offsets that refer to them.
+        transactions.publishChanges();
         for (int i = 0; i < dirtyQueueCount; i += 2) {
             int topicId = dirtyQueues[i];
             int queueId = dirtyQueues[i + 1];
@@ -1081,8 +1164,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             long end = cache.nextOffsets[queueId];
             cache.visibleCumulativeBytes.setRelease(queueId, cache.nextCumulativeBytes[queueId]);
             cache.visibleEndOffsets.set(queueId, end);
+            long stable = stableOffsetBelow(topicId, queueId, end);
             for (QueueAppendListener listener : listeners) {
-                listener.onAppended(topicId, queueId, end);
+                listener.onAppended(topicId, queueId, stable);
             }
         }
         dirtyQueueCount = 0;
@@ -1098,7 +1182,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
     }
 
-    private void markDirty(int topicId, int queueId) {
+    private void markDirty(TopicOffsets cache, int topicId, int queueId) {
+        if (cache.dirty[queueId]) {
+            return;
+        }
+        cache.dirty[queueId] = true;
         if (dirtyQueueCount == dirtyQueues.length) {
             dirtyQueues = Arrays.copyOf(dirtyQueues, dirtyQueues.length * 2);
         }

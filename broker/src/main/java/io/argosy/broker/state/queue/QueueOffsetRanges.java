@@ -13,6 +13,11 @@ public interface QueueOffsetRanges {
     /** Returns the offset after the last readable message; 0 for an unknown queue. */
     long maxOffset(int topicId, int queueId);
 
+    /** Returns the offset below which no Kafka transaction is open. Only Kafka's uncommitted reads go beyond it. */
+    default long stableOffset(int topicId, int queueId) {
+        return maxOffset(topicId, queueId);
+    }
+
     /** Like {@link #maxOffset}, but includes the entries of the batch that is being applied. Applier thread only. */
     default long nextOffset(TopicView topic, int queueId) {
         return maxOffset(topic.topicId(), queueId);

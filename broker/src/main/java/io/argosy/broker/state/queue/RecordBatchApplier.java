@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies log entries that publish Kafka record batches. Each batch gets the next offsets of its queue, unless the
@@ -29,12 +30,23 @@ public final class RecordBatchApplier implements CommandApplier {
     /** The result of a log entry: the outcome of each part. */
     public record Outcomes(List<RecordBatchOutcome> parts) {}
 
+    /** Assigns transactional batches to the open transactions of their producers. */
+    public interface TransactionAdmission {
+        /** Returns why the batch cannot be stored, or null if it can. */
+        @Nullable
+        Status rejectionOf(RecordBatch batch, int topicId, int queueId);
+
+        /** Records that an admitted batch is stored at the offset, and returns the begin index of its transaction. */
+        long add(RecordBatch batch, int topicId, int queueId, long offset);
+    }
+
     private static final RecordBatchOutcome NO_SUCH_QUEUE = RecordBatchOutcome.rejected(Status.NO_SUCH_QUEUE);
 
     private final TopicTable topics;
     private final QueueIndex queues;
     private final FeatureLevel features;
     private final StoredMessageCounters counters;
+    private final TransactionAdmission transactions;
     private IdempotentProducerTable producers;
 
     public RecordBatchApplier(
@@ -42,7 +54,9 @@ public final class RecordBatchApplier implements CommandApplier {
             TopicTable topics,
             QueueIndex queues,
             FeatureLevel features,
-            StoredMessageCounters counters) {
+            StoredMessageCounters counters,
+            TransactionAdmission transactions) {
+        this.transactions = transactions;
         this.topics = topics;
         this.queues = queues;
         this.features = features;
@@ -89,6 +103,9 @@ public final class RecordBatchApplier implements CommandApplier {
                         batch.count(),
                         entryTimeMillis,
                         batch.maxTimestampMillis(),
+                        batch.isTransactional()
+                                ? transactions.add(batch, topic.topicId(), part.queueId(), outcome.baseOffset())
+                                : ConsecutiveMessageRange.NO_TRANSACTION,
                         ttls,
                         sizeBytes,
                         sharesEntry);
@@ -111,6 +128,11 @@ public final class RecordBatchApplier implements CommandApplier {
         }
         long nextOffset = queues.nextOffset(topic, part.queueId());
         RecordBatch batch = part.batch();
+        Status rejection =
+                batch.isTransactional() ? transactions.rejectionOf(batch, topic.topicId(), part.queueId()) : null;
+        if (rejection != null) {
+            return RecordBatchOutcome.rejected(rejection);
+        }
         if (!batch.isIdempotent()) {
             return new RecordBatchOutcome(Status.STORED, nextOffset);
         }

@@ -22,6 +22,7 @@ public final class RecordBatch {
 
     public static final byte FORMAT = 2;
     public static final int LOG_APPEND_TIME_FLAG = 0x08;
+    public static final int TRANSACTIONAL_FLAG = 0x10;
     public static final int CONTROL_FLAG = 0x20;
     static final int CODEC_MASK = 0x07;
 
@@ -123,6 +124,10 @@ public final class RecordBatch {
     /** Returns the highest timestamp of the records. It is exact in a stored batch, and -1 if no record has one. */
     public long maxTimestampMillis() {
         return bytes.getLong(MAX_TIMESTAMP_POSITION);
+    }
+
+    public boolean isTransactional() {
+        return (bytes.getShort(ATTRIBUTES_POSITION) & TRANSACTIONAL_FLAG) != 0;
     }
 
     public boolean isIdempotent() {

@@ -18,7 +18,11 @@ public record RecordBatchOutcome(Status status, long baseOffset) {
         /** The batch does not continue the sequence numbers of its producer. */
         OUT_OF_SEQUENCE,
         /** The topic was deleted after the leader had proposed the batch. */
-        NO_SUCH_QUEUE
+        NO_SUCH_QUEUE,
+        /** The batch is transactional, and its producer has no open transaction with that epoch. */
+        NO_TRANSACTION,
+        /** The batch is the first of its transaction in the queue, and its user's share of the memory for transactions is full. */
+        TRANSACTION_TOO_LARGE
     }
 
     public static RecordBatchOutcome rejected(Status status) {

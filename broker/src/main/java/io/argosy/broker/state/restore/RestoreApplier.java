@@ -11,6 +11,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -37,6 +38,7 @@ public final class RestoreApplier implements CommandApplier {
 
     private final ConsumerGroupTable groupTable;
     private final BackupTable backup;
+    private final ProducerTransactionTable transactions;
     private final RestorePoints points;
     private volatile TicketNumbering tickets = TicketNumbering.UNCHANGED;
     private volatile long expiryResumesMillis;
@@ -47,9 +49,11 @@ public final class RestoreApplier implements CommandApplier {
             ConsumerGroupTable groupTable,
             BackupTable backup,
             QueueIndex queues,
+            ProducerTransactionTable transactions,
             FeatureLevel features) {
         this.points = new RestorePoints(queues, features);
         this.groupTable = groupTable;
+        this.transactions = transactions;
         this.backup = backup;
         reload(store);
     }
@@ -100,6 +104,9 @@ public final class RestoreApplier implements CommandApplier {
         if (points.isEnabled()) {
             points.add(new RestorePoints.Point(entry.index(), entryTimeMillis, Math.toIntExact(entry.term())));
             groupTable.removeKafkaMembers();
+            if (!command.lossless()) {
+                transactions.onEntriesLost(entry.index(), entryTimeMillis);
+            }
         }
         // After a forced recovery, the leader begins a new timeline because the recovery epoch has changed.
         if (!command.forcedRecovery()) {
@@ -109,6 +116,12 @@ public final class RestoreApplier implements CommandApplier {
         }
         changed = true;
         return NO_RESULT;
+    }
+
+    /** The steps of transactions read the rows that a restore has changed from the store. */
+    @Override
+    public boolean endsBatch() {
+        return transactions.endsBatch();
     }
 
     @Override

@@ -51,6 +51,7 @@ import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCursor;
+import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.output.OfflineCommand;
 import io.argosy.raft.EntryType;
@@ -332,6 +333,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("extents", add.extents().size());
                     yield "history file with "
                             + TextFormatting.formatCount(add.extents().size(), "extent") + " staged";
+                }
+                case PRODUCER_TRANSACTION -> {
+                    TransactionCommand step = TransactionCommand.decode(payload);
+                    body.put("step", step.step().name())
+                            .put("transactionalId", step.transactionalId())
+                            .put("offsets", step.offsets().size());
+                    yield step.step() + " of the Kafka transactional ID " + step.transactionalId();
                 }
                 case COMMIT_FILES -> {
                     CommitHistoryFiles commit = CommitHistoryFiles.decode(payload);

@@ -1,0 +1,113 @@
+package io.argosy.broker.state.transaction;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged}. */
+final class StagedOffsets {
+
+    private static final byte ROW = (byte) 0x8e;
+
+    /** The estimated heap size of an offset without its texts. */
+    private static final int OFFSET_BYTES = 256;
+
+    private static final Comparator<GroupQueueKey> ORDER = Comparator.comparing(GroupQueueKey::group)
+            .thenComparingInt(GroupQueueKey::topicId)
+            .thenComparingInt(GroupQueueKey::queueId);
+
+    private final StoreWriteBuffer writes;
+
+    /** Sorted, so that a commit applies them in the same order before and after a restart. */
+    private final Map<Long, Map<GroupQueueKey, CommittedOffset>> byTransaction = new HashMap<>();
+
+    private final Map<GroupQueueKey, Set<Long>> transactionsByQueue = new ConcurrentHashMap<>();
+
+    StagedOffsets(StoreWriteBuffer writes) {
+        this.writes = writes;
+    }
+
+    void reload(StateStore store) {
+        byTransaction.clear();
+        transactionsByQueue.clear();
+        store.scan(Family.RECENT_IDS, new byte[] {ROW}, new byte[] {ROW + 1}, (key, value) -> {
+            ByteBuffer place = ByteBuffer.wrap(key);
+            ByteBuffer in = ByteBuffer.wrap(value);
+            add(
+                    place.getLong(1),
+                    new GroupQueueKey(new String(key, 17, key.length - 17, UTF_8), place.getInt(9), place.getInt(13)),
+                    new CommittedOffset(in.getLong(0), new String(value, 12, value.length - 12, UTF_8), in.getInt(8)));
+            return true;
+        });
+    }
+
+    static long bytesOf(GroupQueueKey queue, CommittedOffset offset) {
+        return OFFSET_BYTES + 2L * (queue.group().length() + offset.metadata().length());
+    }
+
+    boolean isStaged(GroupQueueKey queue) {
+        return transactionsByQueue.containsKey(queue);
+    }
+
+    Set<Long> transactionsOf(GroupQueueKey queue) {
+        return Set.copyOf(transactionsByQueue.getOrDefault(queue, Set.of()));
+    }
+
+    Map<GroupQueueKey, CommittedOffset> of(long beginIndex) {
+        return byTransaction.getOrDefault(beginIndex, Map.of());
+    }
+
+    /** Returns by how many bytes the transaction has grown. */
+    long put(long beginIndex, GroupQueueKey queue, CommittedOffset offset) {
+        CommittedOffset old = of(beginIndex).get(queue);
+        add(beginIndex, queue, offset);
+        byte[] metadata = offset.metadata().getBytes(UTF_8);
+        writes.put(
+                key(beginIndex, queue),
+                ByteBuffer.allocate(12 + metadata.length)
+                        .putLong(offset.offset())
+                        .putInt(offset.epoch())
+                        .put(metadata)
+                        .array());
+        return bytesOf(queue, offset) - (old == null ? 0 : bytesOf(queue, old));
+    }
+
+    private void add(long beginIndex, GroupQueueKey queue, CommittedOffset offset) {
+        byTransaction.computeIfAbsent(beginIndex, index -> new TreeMap<>(ORDER)).put(queue, offset);
+        transactionsByQueue.computeIfAbsent(queue, key -> new HashSet<>()).add(beginIndex);
+    }
+
+    /** Removes an offset that is staged, and returns its size. */
+    long remove(long beginIndex, GroupQueueKey queue) {
+        CommittedOffset offset = Objects.requireNonNull(of(beginIndex).remove(queue));
+        byTransaction.computeIfPresent(beginIndex, (index, offsets) -> offsets.isEmpty() ? null : offsets);
+        transactionsByQueue.computeIfPresent(
+                queue, (key, indexes) -> indexes.remove(beginIndex) && indexes.isEmpty() ? null : indexes);
+        writes.delete(key(beginIndex, queue));
+        return bytesOf(queue, offset);
+    }
+
+    private static byte[] key(long beginIndex, GroupQueueKey queue) {
+        byte[] group = queue.group().getBytes(UTF_8);
+        return ByteBuffer.allocate(17 + group.length)
+                .put(ROW)
+                .putLong(beginIndex)
+                .putInt(queue.topicId())
+                .putInt(queue.queueId())
+                .put(group)
+                .array();
+    }
+}

@@ -1,0 +1,24 @@
+/**
+ * The transactions of Kafka producers (docs/adr/0088). Records get their offsets when they are sent. One log entry ends a
+ * transaction and commits its consumer offsets, and no marker is stored. A transaction is identified by the log index of its BEGIN.
+ *
+ * <p>PRODUCER_TRANSACTION has these fields after the common header, big endian, with sizes in bytes: step (1), 1 for the protocol of
+ * KIP-890 (1), producer ID (8), epoch (2), new producer ID (8), timeout in milliseconds (4), user hash (8), begin index (8), length of
+ * the transactional ID (2), that ID in UTF-8, and for STAGE_OFFSETS a CONSUME command.
+ *
+ * <p>The rows are in the column family {@code RECENT_IDS}. Those with 0x88 and 0x89 belong to {@code TransactionalRanges}.
+ *
+ * <pre>
+ * key                                                        value
+ * 0x8a, transactional ID                                     TransactionalProducer
+ * 0x8b, user hash (8), renewal index (8)                     transactional ID
+ * 0x8c, user hash (8)                                        number of the user's IDs (4)
+ * 0x8d, begin index (8)                                      transactional ID of an open transaction
+ * 0x8e, begin index (8), topic ID (4), queue ID (4), group   staged offset (8), history epoch (4), metadata
+ * 0x8f                                                       log index of the last restore that may have lost entries (8)
+ * </pre>
+ */
+@NullMarked
+package io.argosy.broker.state.transaction;
+
+import org.jspecify.annotations.NullMarked;
