@@ -221,7 +221,7 @@ final class BrokerConfigKeys {
             "raft.maxBytes",
             ConfigValueType.bytes(0, 1024 * TIB),
             DEFAULT_STORAGE_CONFIG.maxBytes(),
-            "Maximum size of the log and the history files together; at least 8MiB for a new data directory."
+            "Maximum size of the log and the history files together; below 8MiB, sends can stall."
                     + " If the retained messages exceed 70% of it, the largest topics lose their oldest messages;"
                     + " see docs/concepts/retention.md. 0 means the current size"
                     + " plus 90% of the free disk space, recalculated at least every 5 seconds");

@@ -62,7 +62,7 @@ final class BrokerDataDirectory {
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
         lifecycle.onStop("store", storeHolder);
-        checkStorageLimit(logLimit.maxBytes(), store);
+        warnOfSmallLimit(logLimit.maxBytes());
         config.hosts().ifPresent(hosts -> requireStoreBelongsToThisReplica(config, hosts, store, disk));
         state = openState(
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
@@ -139,20 +139,13 @@ final class BrokerDataDirectory {
         }
     }
 
-    /** Rejects a limit at which sends can stall. A replica that already belongs to a broker group only logs a warning. */
-    private static void checkStorageLimit(long limitBytes, DiskReplicaStore store) {
-        if (limitBytes == 0 || limitBytes >= LIMIT_BYTES_MIN) {
-            return;
+    /** Earlier versions have accepted such a limit, so it cannot be rejected. */
+    private static void warnOfSmallLimit(long limitBytes) {
+        if (limitBytes > 0 && limitBytes < LIMIT_BYTES_MIN) {
+            log.warn(
+                    "raft.maxBytes is below 8MiB. The newest log segment is never freed, so it can keep the storage full and stop all sends maxBytes={}",
+                    limitBytes);
         }
-        String problem =
-                "raft.maxBytes is " + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(limitBytes)
-                        + ", which is too small: the newest log segment is never freed, so it can keep the storage full and"
-                        + " stop all sends. Set raft.maxBytes to at least "
-                        + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(LIMIT_BYTES_MIN);
-        if (store.groupUuid().isEmpty()) {
-            throw new ServerStartException(ExitCode.BAD_CONFIGURATION, problem);
-        }
-        log.warn("{}", problem);
     }
 
     private static ServerStartException cannotOpenError(BrokerConfig config, IOException e) {

@@ -27,9 +27,7 @@ final class ReloadTest {
 
     @Test
     void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path directory) throws Exception {
-        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 8MiB")) {
-            server.writeConfig("raft.maxBytes: 1MiB");
-            assertThat(describeChangedKeys(reload(server, true))).containsExactly("raft.maxBytes 8MiB 1MiB");
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = server.channel(server.broker.clientAddress());
             await().ignoreExceptions().until(() -> send(port) == Code.OK);
             await().pollInterval(Duration.ofMillis(1)).until(() -> send(port) != Code.OK);
