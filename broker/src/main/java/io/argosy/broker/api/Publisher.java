@@ -16,10 +16,13 @@ public interface Publisher {
 
     /**
      * Determines whether the broker uses the queue ID that the producer set in a message. If it does not, the broker
-     * picks a queue round-robin.
+     * picks a queue round-robin. In a compacted topic, the message's key selects the queue, except with
+     * {@link #PRODUCER}.
      */
     enum QueueSelection {
         PRODUCER,
+        /** Uses the queue ID from a client library that does not let the application choose it. */
+        LIBRARY,
         /** Uses the producer's queue ID unless it is 0. Some producers send 0 when they have not chosen a queue. */
         PRODUCER_UNLESS_ZERO,
         BROKER

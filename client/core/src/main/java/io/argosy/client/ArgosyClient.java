@@ -111,6 +111,11 @@ public final class ArgosyClient implements AutoCloseable {
         return route(topic).queues().stream().map(Partitioner::toQueueRef).toList();
     }
 
+    /** Returns whether the topic is compacted. Blocks if the topic's route is not cached. */
+    public boolean isCompacted(String topic) {
+        return route(topic).compacted();
+    }
+
     /**
      * Returns the cluster's replicas and leaders, as known to the first server that responds. The timeout is the
      * request timeout times the number of endpoints.

@@ -287,7 +287,8 @@ public final class AtomicSend {
         List<RouteQueue> queues = route.queues().stream()
                 .filter(queue -> queue.group().equals(brokerGroup))
                 .toList();
-        OptionalInt wanted = Partitioner.queueIndexOf(message, queues.size());
+        OptionalInt wanted = Partitioner.queueIndexOf(
+                route.compacted() ? message.forCompactedTopic(queues.size()) : message, queues.size());
         if (wanted.isPresent() && wanted.getAsInt() >= queues.size()) {
             throw new ArgosyException.Refused(
                     "topic " + message.topic() + " has no queue " + wanted.getAsInt() + " in broker group "

@@ -2,6 +2,8 @@ package io.argosy.client;
 
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.client.internal.TracePropagator;
+import io.argosy.client.internal.send.Partitioner;
+import io.argosy.wire.batch.KeyPartitioner;
 import io.argosy.wire.name.MessageAttributeRules;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A message to send. It is immutable and may be sent more than once.
  *
  * <p>The body is not copied when the message is built, so do not modify the array or buffer until the send has
- * completed. The body must have at least one byte; the maximum size is 4 MiB.
+ * completed. The body must have at least one byte, except in a {@link #tombstone}; the maximum size is 4 MiB.
  */
 public final class Message {
 
@@ -64,6 +66,14 @@ public final class Message {
     /** Returns a builder for a message whose body is the buffer's remaining bytes, which are not copied. */
     public static Builder builder(String topic, ByteBuffer body) {
         return new Builder(topic, body.asReadOnlyBuffer());
+    }
+
+    /**
+     * Returns a builder for a tombstone, which deletes the key from a compacted topic. It has an empty body, and Kafka
+     * consumers see a null value. In a FIFO topic, also set the key as the {@link Builder#messageGroup message group}.
+     */
+    public static Builder tombstone(String topic, String key) {
+        return builder(topic, new byte[0]).keys(key).property(MessageAttributeRules.NULL_PROPERTY, "true");
     }
 
     /** Returns the name of the destination topic. */
@@ -114,7 +124,21 @@ public final class Message {
             }
             all.put(field.getKey(), field.getValue());
         }
-        return new Message(this, all);
+        return new Message(this, all, queueId);
+    }
+
+    /**
+     * Returns this message as it is sent to a compacted topic: with the queue index of its first key, unless another
+     * setting selects the queue.
+     *
+     * @throws ArgosyException.Refused if a compacted topic does not accept the message
+     */
+    Message forCompactedTopic(int queues) {
+        MessageAttributeRules.checkForCompaction(topic, !keys.isEmpty() || messageGroup.isPresent(), ttl().isPresent())
+                .ifPresent(Producer::reject);
+        return messageGroup.isEmpty() && Partitioner.allowsAnyQueue(this)
+                ? new Message(this, properties, OptionalInt.of(KeyPartitioner.queueOf(keys.get(0), queues)))
+                : this;
     }
 
     private static long bytesOf(Map.Entry<String, String> property) {
@@ -125,13 +149,13 @@ public final class Message {
         return CodedOutputStream.computeStringSizeNoTag(text);
     }
 
-    private Message(Message other, Map<String, String> properties) {
+    private Message(Message other, Map<String, String> properties, OptionalInt queueId) {
         this.topic = other.topic;
         this.body = other.body;
         this.tag = other.tag;
         this.keys = other.keys;
         this.properties = Map.copyOf(properties);
-        this.queueId = other.queueId;
+        this.queueId = queueId;
         this.partitionKey = other.partitionKey;
         this.messageGroup = other.messageGroup;
         this.deliverAt = other.deliverAt;
@@ -214,7 +238,11 @@ public final class Message {
             return this;
         }
 
-        /** Adds keys by which the message can be looked up. */
+        /**
+         * Adds keys by which the message can be looked up. A compacted topic requires a key or a message group, and keeps
+         * the newest message of each. There, the first key also selects the queue as Kafka's default partitioner does,
+         * unless the message has a queue index, partition key or message group.
+         */
         public Builder keys(String... values) {
             if (keys == null) {
                 keys = new ArrayList<>();

@@ -49,7 +49,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Messages for one queue, or of one message group, are stored in the order in which this producer accepted them,
  * even across failures. A message whose send failed may be missing from that sequence. Messages without a queue index,
- * partition key or message group are distributed over the topic's queues. The first few messages with a message group
+ * partition key or message group are distributed over the topic's queues, in a compacted topic by their
+ * {@link Message.Builder#keys key}. The first few messages with a message group
  * are sent individually, and later ones in batches. Messages with a priority are ordered only within that priority, and
  * messages with an ID only among themselves or within their message group.
  *
@@ -301,9 +302,15 @@ public final class Producer implements AutoCloseable {
                     Code.UNSUPPORTED_VALUE);
         }
         int bodyBytes = message.body().remaining();
-        checkBodySize(bodyBytes);
+        if (bodyBytes > 0 || !MessageAttributeRules.marksTombstone(message.properties())) {
+            checkBodySize(bodyBytes);
+        }
         int messageBytes = bodyBytes + validateAndMeasureAttributes(message);
         TopicSendBacklogs topic = backlogsOf(message.topic());
+        int keyQueueCount = topic.keyQueueCount();
+        if (keyQueueCount > 0) {
+            message = message.forCompactedTopic(keyQueueCount);
+        }
         boolean single = half || OrderedSender.handlesMessage(message);
         int heldBytes = messageBytes
                 + (single
@@ -363,13 +370,15 @@ public final class Producer implements AutoCloseable {
         long bytes = texts;
         broken = broken.or(
                 () -> MessageAttributeRules.checkSizes(message.properties().size(), bytes));
-        broken.ifPresent(rule -> {
-            throw new ArgosyException.Refused(
-                    "the message was rejected: " + rule.code().name() + " (" + rule.reason() + ")",
-                    rule.code().getNumber());
-        });
+        broken.ifPresent(Producer::reject);
         int fields = 1 + message.keys().size() + 3 * message.properties().size();
         return (int) bytes + FIELD_OVERHEAD_BYTES * fields;
+    }
+
+    static void reject(Violation rule) {
+        throw new ArgosyException.Refused(
+                "the message was rejected: " + rule.code().name() + " (" + rule.reason() + ")",
+                rule.code().getNumber());
     }
 
     private static int utf8Bytes(String text) {

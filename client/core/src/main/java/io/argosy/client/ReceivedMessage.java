@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import io.argosy.wire.name.MessageAttributeRules;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
@@ -67,6 +68,11 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
 
     /** Returns the size of the body in bytes. */
     public abstract int bodySizeBytes();
+
+    /** Returns whether the message is a {@link Message#tombstone tombstone}, or a Kafka record with a null value. */
+    public final boolean isTombstone() {
+        return bodySizeBytes() == 0 && MessageAttributeRules.marksTombstone(properties());
+    }
 
     /** Returns the tag, if the producer set one. */
     public abstract Optional<String> tag();

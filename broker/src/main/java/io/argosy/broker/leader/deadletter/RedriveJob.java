@@ -16,6 +16,7 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -72,8 +73,15 @@ public final class RedriveJob {
     /** Starts re-publishing the listed dead-letter messages to their original topics. Can be called on any thread. */
     public void start(List<DeadLetterRef> letters) {
         Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + dlqOwnerGroup);
-        if (topic.isEmpty() || letters.isEmpty()) {
-            callback.accept(new RedriveResult(true, 0, ""));
+        // The guard comes first, so that the error reveals nothing about a topic that the operator may not use.
+        Optional<String> rejection = letters.stream()
+                .map(DeadLetterRef::originTopic)
+                .distinct()
+                .filter(origin -> options.guard().problem(origin).isEmpty())
+                .flatMap(origin -> compactionProblem(origin).stream())
+                .findFirst();
+        if (topic.isEmpty() || letters.isEmpty() || rejection.isPresent()) {
+            callback.accept(new RedriveResult(true, 0, rejection.orElse("")));
         } else {
             term.executeAsLeader(() -> openSubscription(topic.get(), letters), this::failAsNotLeader);
         }
@@ -113,6 +121,16 @@ public final class RedriveJob {
     static String destination(String group, EditableMessage deadLetter) {
         String retries = ResourceNames.RETRY_PREFIX + group;
         return retries.equals(deadLetter.property(RETRY_TOPIC, "")) ? retries : deadLetter.property(ORIGIN_TOPIC, "");
+    }
+
+    /** Is checked again for each message, because a request can name another origin than the message has. */
+    private Optional<String> compactionProblem(String origin) {
+        return deadLetters
+                .leases
+                .topics()
+                .topic(origin)
+                .filter(TopicView::isCompacted)
+                .map(topic -> DeadLetterProperties.compactedOriginText(origin));
     }
 
     private static boolean isLastPageOfQueue(DeadLetterPage page, int queueId) {
@@ -162,7 +180,7 @@ public final class RedriveJob {
                         lease.get(),
                         "",
                         options.onlyThisGroup() ? MoveMode.REDRIVE_TO_GROUP : MoveMode.REDRIVE,
-                        options.guard(),
+                        origin -> options.guard().problem(origin).or(() -> compactionProblem(origin)),
                         failure -> onMoveDone(active, topic, lane, failure)));
                 return;
             }

@@ -164,7 +164,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             int any = roundRobinCounter.getAndIncrement();
             for (IncomingMessage message : messages) {
                 TopicView topic = Objects.requireNonNull(topics.get(message.topicName));
-                Optional<BrokerError> misplaced = MessageValidator.typeMismatch(message.topicType, topic);
+                Optional<BrokerError> misplaced = message.checkAgainst(topic);
                 if (misplaced.isPresent()) {
                     completion.reject(misplaced.get());
                     return;

@@ -67,7 +67,7 @@ public record CompactBatchPublisher(
      *
      * <p>An entry of this size is about as cheap to read as a smaller one. The log's file index is sparse, so every
      * read takes about this many bytes from disk anyway. The limit also keeps an entry below 65,536 messages, because
-     * every message body has at least one byte.
+     * every message has at least one byte of body or attributes.
      */
     static final int COMBINED_ENTRY_BYTES_MAX = 32 << 10;
 
@@ -90,6 +90,7 @@ public record CompactBatchPublisher(
                 // batch's queue is checked later, when its log entry is applied.
                 MessageValidator.typeMismatch(type, open.result())
                         .filter(rejection -> type == TopicType.NORMAL)
+                        .or(() -> checkForCompaction(batch, open.result()))
                         .or(() -> checkDelay(batch, open.result()))
                         .ifPresentOrElse(
                                 completion::reject,
@@ -144,7 +145,8 @@ public record CompactBatchPublisher(
             }
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
             // The permission to publish was already checked for the whole request.
-            Optional<BrokerError> invalid = validate(payload, topic, Optional::empty);
+            Optional<BrokerError> invalid = validate(payload, topic, Optional::empty)
+                    .or(() -> checkForCompaction(CompactBatch.of(payload), sharedTopic.get()));
             if (invalid.isPresent()) {
                 completion.reject(invalid.get());
                 return;
@@ -210,8 +212,8 @@ public record CompactBatchPublisher(
             return error(ErrorCode.MESSAGE_CORRUPTED, invalid.problem());
         }
         CompactBatch.CheckResult.Valid valid = (CompactBatch.CheckResult.Valid) checked;
-        if (valid.shortestBodyBytes() == 0) {
-            return error(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
+        if (valid.shortestBodyBytes() == 0 && !valid.batch().hasAttributes()) {
+            return emptyBodyError();
         }
         if (valid.longestBodyBytes() > BODY_BYTES_MAX) {
             return error(
@@ -267,18 +269,19 @@ public record CompactBatchPublisher(
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
-            if (cursor.propertiesLength() == 0 && cursor.systemPropertiesLength() == 0 && !batch.hasMessageGroups()) {
+            if (cursor.propertiesLength() == 0
+                    && cursor.systemPropertiesLength() == 0
+                    && cursor.bodyLength() > 0
+                    && !batch.hasMessageGroups()) {
                 continue;
             }
-            if (!scan.scanAttributes(
-                    bytes,
-                    cursor.propertiesPosition(),
-                    cursor.propertiesLength(),
-                    cursor.systemPropertiesPosition(),
-                    cursor.systemPropertiesLength())) {
+            if (!scanAttributes(scan, bytes, cursor)) {
                 return error(
                         ErrorCode.MESSAGE_CORRUPTED,
                         "attributes of message " + cursor.ordinal() + ": " + scan.problem());
+            }
+            if (cursor.bodyLength() == 0 && !MessageValidator.hasTombstoneMark(scan)) {
+                return emptyBodyError();
             }
             if (batch.hasMessageGroups()
                     ? scan.messageGroupHash() == 0
@@ -298,6 +301,34 @@ public record CompactBatchPublisher(
         return priorities == 0 || priorities == batch.count()
                 ? Optional.empty()
                 : error(ErrorCode.MESSAGE_CORRUPTED, "only some messages of the batch have a priority");
+    }
+
+    private static boolean scanAttributes(ProtoMessageValidator scan, ByteBuffer bytes, CompactBatchCursor cursor) {
+        return scan.scanAttributes(
+                bytes,
+                cursor.propertiesPosition(),
+                cursor.propertiesLength(),
+                cursor.systemPropertiesPosition(),
+                cursor.systemPropertiesLength());
+    }
+
+    private static Optional<BrokerError> emptyBodyError() {
+        return error(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
+    }
+
+    /** The batch must be valid. */
+    private static Optional<BrokerError> checkForCompaction(CompactBatch batch, TopicView topic) {
+        if (!topic.isCompacted()) {
+            return Optional.empty();
+        }
+        ProtoMessageValidator scan = new ProtoMessageValidator();
+        ByteBuffer bytes = batch.bytes();
+        Optional<BrokerError> rejection = Optional.empty();
+        for (CompactBatchCursor cursor = batch.cursor(); rejection.isEmpty() && cursor.next(); ) {
+            scanAttributes(scan, bytes, cursor);
+            rejection = MessageValidator.checkForCompaction(scan, topic);
+        }
+        return rejection;
     }
 
     private Optional<BrokerError> checkDelay(CompactBatch batch, TopicView topic) {

@@ -9,7 +9,11 @@ import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.batch.KeyPartitioner;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** One message of a send request: its location in the request's bytes, and the result of publishing it. */
@@ -85,6 +89,31 @@ final class IncomingMessage {
         return scan.messageType() == TYPE_TRANSACTION
                 ? Optional.of(new PendingReleaseCondition.Commit())
                 : Optional.empty();
+    }
+
+    /** Returns an error if the topic does not accept this kind of message. */
+    Optional<BrokerError> checkAgainst(TopicView topic) {
+        return MessageValidator.typeMismatch(topicType, topic)
+                .or(() -> topic.isCompacted()
+                        ? MessageValidator.checkForCompaction(scanAgain(), topic)
+                        : Optional.empty());
+    }
+
+    /** Returns the queue of the message's first key in a compacted topic. */
+    int queueOfKey(TopicView topic) {
+        List<String> keys = new ArrayList<>(1);
+        scanAgain().visitKeys((in, keyPosition, keyLength) -> {
+            keys.add(MessageValidator.decodeText(in, keyPosition, keyLength));
+            return false;
+        });
+        return KeyPartitioner.queueOf(keys.get(0), topic.queueCount());
+    }
+
+    /** Only compacted topics need the keys, so other sends do not pay for recording them. */
+    private ProtoMessageValidator scanAgain() {
+        ProtoMessageValidator scan = new ProtoMessageValidator();
+        scan.scan(bytes, position, length);
+        return scan;
     }
 
     boolean isRejected() {

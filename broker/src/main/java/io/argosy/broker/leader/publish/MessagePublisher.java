@@ -207,7 +207,7 @@ public final class MessagePublisher implements Publisher {
                 if (!message.isRejected()) {
                     message.condition =
                             message.condition.filter(condition -> delayedMessageAdmission.isDelayed(condition, now));
-                    message.error = MessageValidator.typeMismatch(message.topicType, topic)
+                    message.error = message.checkAgainst(topic)
                             .or(() -> checkQueueExists(message, topic))
                             .or(() -> message.condition.flatMap(condition -> delayedMessageAdmission
                                     .admissionError(condition, now)
@@ -297,9 +297,15 @@ public final class MessagePublisher implements Publisher {
                     message.queueId = topic.queueOfPriority(message.priority);
                     continue;
                 }
+                if (topic.isCompacted()
+                        && request.queueSelection() != QueueSelection.PRODUCER
+                        && !message.isRejected()) {
+                    message.queueId = message.queueOfKey(topic);
+                    continue;
+                }
                 int wanted = message.queueId == ProtoMessageValidator.ABSENT ? 0 : message.queueId;
                 boolean chosen = switch (request.queueSelection()) {
-                    case PRODUCER -> true;
+                    case PRODUCER, LIBRARY -> true;
                     case PRODUCER_UNLESS_ZERO -> wanted != 0;
                     case BROKER -> false;
                 };

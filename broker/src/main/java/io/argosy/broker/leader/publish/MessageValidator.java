@@ -17,7 +17,9 @@ import io.argosy.wire.name.ShellQuoting;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -75,6 +77,26 @@ final class MessageValidator {
         return reason.map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
     }
 
+    static Optional<BrokerError> checkForCompaction(ProtoMessageValidator message, TopicView topic) {
+        return MessageAttributeRules.checkForCompaction(
+                        topic.name(),
+                        message.keyCount() > 0 || message.messageGroupHash() != 0,
+                        TtlPropertyReader.ttlMillisOf(
+                                        message.bytes(), message.messagePosition(), message.messageLength())
+                                != 0)
+                .map(MessageValidator::error);
+    }
+
+    /** Returns whether the user properties allow an empty body. */
+    static boolean hasTombstoneMark(ProtoMessageValidator message) {
+        Map<String, String> properties = new HashMap<>();
+        message.visitUserProperties((in, keyPosition, keyLength, valuePosition, valueLength) -> {
+            properties.put(decodeText(in, keyPosition, keyLength), decodeText(in, valuePosition, valueLength));
+            return true;
+        });
+        return MessageAttributeRules.marksTombstone(properties);
+    }
+
     private static Optional<BrokerError> checkRemotingAttributes(ProtoMessageValidator message) {
         // Compute the size of the attributes as RocketMQ's remoting protocol encodes them, which adds two separator
         // bytes per property and one per key.
@@ -101,7 +123,9 @@ final class MessageValidator {
 
     private static Optional<BrokerError> checkBody(ProtoMessageValidator message, boolean remoting) {
         // A Kafka record can be empty, and a remoting consumer retries it through a copy in its retry topic.
-        if (message.bodyLength() == 0 && !(remoting && ResourceNames.isRetryTopic(message.topic()))) {
+        if (message.bodyLength() == 0
+                && !(remoting && ResourceNames.isRetryTopic(message.topic()))
+                && !hasTombstoneMark(message)) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
         }
         if (message.bodyLength() > BODY_BYTES_MAX) {

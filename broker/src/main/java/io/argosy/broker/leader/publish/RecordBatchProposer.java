@@ -99,17 +99,17 @@ public record RecordBatchProposer(
             if (!(selected instanceof Outcome.Done<TopicView> found)) {
                 selected.failRequest(completion);
             } else if (found.result().hasQueue(queue.queueId())) {
-                add(found.result().topicId(), batch, restartsSequence, new Waiter(queue.queueId(), completion));
+                add(found.result(), batch, restartsSequence, new Waiter(queue.queueId(), completion));
             } else {
                 completion.reject(ErrorCode.TOPIC_NOT_FOUND, "topic " + topicName + " has no queue " + queue.queueId());
             }
         }
 
-        private void add(int topicId, ByteBuffer bytes, boolean restartsSequence, Waiter waiter) {
+        private void add(TopicView to, ByteBuffer bytes, boolean restartsSequence, Waiter waiter) {
             long decompressedBefore = decompressedBytes();
             RecordBatch batch;
             try {
-                batch = validator.validate(bytes);
+                batch = validator.validate(bytes, to.isCompacted());
             } catch (InvalidBatchException e) {
                 waiter.completion.reject(errorCodeOf(e), e.text());
                 return;
@@ -119,7 +119,7 @@ public record RecordBatchProposer(
             }
             var part = new PublishRecords(
                     timestampMillis,
-                    topicId,
+                    to.topicId(),
                     waiter.queueId,
                     userHash,
                     randomLongs.getAsLong(),
@@ -209,6 +209,7 @@ public record RecordBatchProposer(
             case INVALID -> ErrorCode.BAD_REQUEST;
             case TOO_LARGE -> ErrorCode.PAYLOAD_TOO_LARGE;
             case TIMESTAMP -> ErrorCode.ILLEGAL_DELIVERY_TIME;
+            case MISSING_KEY -> ErrorCode.ILLEGAL_MESSAGE_KEY;
         };
     }
 }

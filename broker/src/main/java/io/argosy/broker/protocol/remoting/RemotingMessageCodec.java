@@ -179,7 +179,7 @@ final class RemotingMessageCodec {
             setPriority(system, properties);
         }
         ByteString body = sent.body;
-        if (body.isEmpty()) {
+        if (body.isEmpty() && !MessageAttributeRules.marksTombstone(properties)) {
             throw RemotingResponseCode.invalidRequestError("the body is empty");
         }
         Message.Builder message = Message.newBuilder()

@@ -80,8 +80,11 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         if (context.userAgent().startsWith("grpc-node-js")) {
             return QueueSelection.BROKER; // A bug makes the Node.js client name queue 0 for every message.
         }
-        return senderId != 0 || CLIENT_LANGUAGES_THAT_SELECT_QUEUES.contains(context.language())
-                ? QueueSelection.PRODUCER
+        if (senderId != 0 || context.userAgent().startsWith("argosy-client/")) {
+            return QueueSelection.PRODUCER;
+        }
+        return CLIENT_LANGUAGES_THAT_SELECT_QUEUES.contains(context.language())
+                ? QueueSelection.LIBRARY
                 : QueueSelection.PRODUCER_UNLESS_ZERO;
     }
 }

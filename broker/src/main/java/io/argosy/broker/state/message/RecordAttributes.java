@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordAttributes {
     /** Is {@code true} if the empty body stands for a null value. */
-    static final String NULL_PROPERTY = "kafka.null";
+    static final String NULL_PROPERTY = MessageAttributeRules.NULL_PROPERTY;
 
     /** Is {@code true} if headers were omitted. */
     static final String TRUNCATED_PROPERTY = "kafka.truncated";

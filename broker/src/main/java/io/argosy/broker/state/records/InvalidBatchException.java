@@ -11,7 +11,8 @@ public final class InvalidBatchException extends RuntimeException {
         /** The producer built a batch that is malformed or not supported. */
         INVALID,
         TOO_LARGE,
-        TIMESTAMP
+        TIMESTAMP,
+        MISSING_KEY
     }
 
     private final Problem problem;

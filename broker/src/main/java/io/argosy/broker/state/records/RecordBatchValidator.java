@@ -43,13 +43,19 @@ public final class RecordBatchValidator {
         return lastBatchHasKeys;
     }
 
+    /** Validates a batch whose records need no key. */
+    public RecordBatch validate(ByteBuffer bytes) {
+        return validate(bytes, false);
+    }
+
     /**
      * Returns the batch to store. That is a view of the bytes, or a copy with a corrected header: some clients, such as
      * sarama, leave the highest timestamp to the broker.
      *
+     * @param compacted whether the topic is compacted, so that each record needs a key
      * @throws InvalidBatchException unless the bytes are exactly one valid batch
      */
-    public RecordBatch validate(ByteBuffer bytes) {
+    public RecordBatch validate(ByteBuffer bytes, boolean compacted) {
         RecordBatch batch = validateHeader(bytes.slice());
         long maxTimestampMillis = -1;
         lastBatchHasKeys = false;
@@ -57,6 +63,12 @@ public final class RecordBatchValidator {
             requireAtMost(valueBytesMax, cursor.valueBytes(), "bytes in a value");
             maxTimestampMillis = Math.max(maxTimestampMillis, cursor.timestampMillis());
             lastBatchHasKeys = lastBatchHasKeys || cursor.key() != null;
+            if (compacted && cursor.key() == null) {
+                throw new InvalidBatchException(
+                        Problem.MISSING_KEY,
+                        "the topic is compacted, so each record needs a key; record " + cursor.index()
+                                + " of the batch has none");
+            }
             while (cursor.nextHeader()) {
                 // The cursor checks each header.
             }

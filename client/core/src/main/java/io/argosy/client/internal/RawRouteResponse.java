@@ -3,7 +3,6 @@ package io.argosy.client.internal;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
-import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.QueryRouteRequest;
 import io.argosy.proto.v2.QueryRouteResponse;
@@ -12,7 +11,6 @@ import io.argosy.wire.grpc.IncomingMarshaller;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * The unparsed response to a topic route query. A route lists up to 65,536 queues, and parsing it can block a network
@@ -53,9 +51,9 @@ final class RawRouteResponse {
         return Arrays.equals(bytes, other.bytes);
     }
 
-    List<MessageQueue> queues() {
+    QueryRouteResponse parse() {
         try {
-            return QueryRouteResponse.parseFrom(bytes).getMessageQueuesList();
+            return QueryRouteResponse.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("route cannot be read", e);
         }

@@ -6,6 +6,8 @@ import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.wire.route.CompactedRouteFlag;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -185,7 +187,7 @@ final class RouteCache {
         CachedRoute known = routesByTopic.get(topic);
         CachedRoute newest = known != null && known.response.hasSameBytes(response)
                 ? known
-                : new CachedRoute(response, decode(topic, response.queues()));
+                : new CachedRoute(response, decode(topic, response.parse()));
         routesByTopic.put(topic, newest);
         TopicRoute route = newest.route;
         if (routeFuturesByTopic.containsKey(topic)) {
@@ -195,10 +197,10 @@ final class RouteCache {
         return route;
     }
 
-    private TopicRoute decode(String topic, List<MessageQueue> response) {
+    private TopicRoute decode(String topic, QueryRouteResponse response) {
         List<RouteQueue> queues = new ArrayList<>();
         Map<String, List<HostPort>> replicas = new LinkedHashMap<>();
-        for (MessageQueue queue : response) {
+        for (MessageQueue queue : response.getMessageQueuesList()) {
             if (queue.getBroker().getId() != 0) {
                 continue; // Only broker ID 0 accepts sends. In RocketMQ, other IDs are read-only replicas.
             }
@@ -216,6 +218,6 @@ final class RouteCache {
             }
         }
         replicas.forEach(onReplicasDiscovered);
-        return new TopicRoute(topic, queues, List.copyOf(replicas.keySet()));
+        return new TopicRoute(topic, queues, List.copyOf(replicas.keySet()), CompactedRouteFlag.isSet(response));
     }
 }

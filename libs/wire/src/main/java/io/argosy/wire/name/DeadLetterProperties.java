@@ -51,4 +51,10 @@ public final class DeadLetterProperties {
             .collect(Collectors.toUnmodifiableSet());
 
     private DeadLetterProperties() {}
+
+    /** Explains why dead-letter messages are not redriven to a compacted topic. */
+    public static String compactedOriginText(String topic) {
+        return "topic " + topic + " is compacted, so a redriven message would replace the current value of its key"
+                + " with an old one: exclude its messages with --where \"" + ORIGIN_TOPIC + " <> '" + topic + "'\"";
+    }
 }

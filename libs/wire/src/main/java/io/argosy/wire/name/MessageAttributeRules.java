@@ -1,6 +1,7 @@
 package io.argosy.wire.name;
 
 import io.argosy.proto.v2.Code;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -17,6 +18,9 @@ public final class MessageAttributeRules {
 
     /** The user property that holds a message's time to live in milliseconds. */
     public static final String TTL_PROPERTY = "ARGOSY_TTL_MS";
+
+    /** The user property that is {@code true} in a tombstone: a message whose empty body stands for a null value. */
+    public static final String NULL_PROPERTY = "kafka.null";
 
     /** 366 days. Replicas ignore a longer time to live, so changing the limit needs a new feature level. */
     public static final long TTL_MILLIS_MAX = 366L * 24 * 60 * 60 * 1000;
@@ -135,6 +139,28 @@ public final class MessageAttributeRules {
                         Code.MESSAGE_PROPERTIES_TOO_LARGE,
                         "user properties, tag and keys have " + bytes + " bytes, at most " + BYTES_MAX + " are allowed")
                 : Optional.empty();
+    }
+
+    /**
+     * Validates a message for a compacted topic.
+     *
+     * @param hasKey whether the message has a key or a message group
+     */
+    public static Optional<Violation> checkForCompaction(String topic, boolean hasKey, boolean hasTtl) {
+        if (!hasKey) {
+            return violation(Code.ILLEGAL_MESSAGE_KEY, "topic " + topic + " is compacted, so each message needs a key");
+        }
+        return hasTtl
+                ? violation(
+                        Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                        "topic " + topic + " is compacted, so a message cannot have a time to live; to delete a key,"
+                                + " send a tombstone")
+                : Optional.empty();
+    }
+
+    /** Returns whether an empty body with these user properties stands for a null value. */
+    public static boolean marksTombstone(Map<String, String> properties) {
+        return "true".equals(properties.get(NULL_PROPERTY));
     }
 
     /** Parses a value of {@link #TTL_PROPERTY}; returns 0 if it is invalid. */

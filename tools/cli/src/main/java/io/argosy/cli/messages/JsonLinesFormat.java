@@ -16,6 +16,7 @@ import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.cli.messages.InputLineReader.Line;
 import io.argosy.client.Message;
 import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.MessageAttributeRules;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,7 +38,8 @@ final class JsonLinesFormat implements LineToMessageParser {
     /** The fields that the CLI exports. Those that {@link #parseLine} ignores describe only the original message. */
     private static final Pattern EXPORTED_FIELD = Pattern.compile(
             "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
-                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority|expiresAt");
+                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority|expiresAt"
+                    + "|tombstone");
 
     private static final Set<String> EXPORTED_KINDS = Set.of("Message", "DeadLetter");
 
@@ -51,7 +53,7 @@ final class JsonLinesFormat implements LineToMessageParser {
 
     private final Set<String> unknownFields = new TreeSet<>();
     private final boolean keepsIds;
-    private final boolean keepsQueues;
+    private boolean keepsQueues;
 
     /**
      * @param keepsIds whether each message gets the ID in its field {@code messageId}
@@ -60,6 +62,11 @@ final class JsonLinesFormat implements LineToMessageParser {
     JsonLinesFormat(boolean keepsIds, boolean keepsQueues) {
         this.keepsIds = keepsIds;
         this.keepsQueues = keepsQueues;
+    }
+
+    /** Leaves the choice of queue to the producer, which selects it by key in a compacted topic. */
+    void ignoreSourceQueues() {
+        keepsQueues = false;
     }
 
     @Override
@@ -98,7 +105,14 @@ final class JsonLinesFormat implements LineToMessageParser {
     @Override
     public Message.Builder parseLine(String topic, byte[] line) {
         JsonNode read = parse(line);
-        Message.Builder message = Message.builder(topic, parseBody(read));
+        boolean tombstone = read.path("tombstone").asBoolean();
+        byte[] body = parseBody(read, tombstone);
+        Message.Builder message = Message.builder(topic, body);
+        if (tombstone) {
+            CommandFailure.throwUsageErrorIf(
+                    body.length > 0, "a tombstone cannot have a body; remove one of the fields");
+            message.property(MessageAttributeRules.NULL_PROPERTY, "true");
+        }
         List<String> keys = new ArrayList<>();
         JsonNode keysNode = read.path("keys");
         for (JsonNode key : keysNode.isArray() ? keysNode : List.of(keysNode)) {
@@ -212,7 +226,7 @@ final class JsonLinesFormat implements LineToMessageParser {
         return parser.hasToken(JsonToken.VALUE_NULL) ? JSON.nullNode() : TextNode.valueOf(parser.getText());
     }
 
-    private static byte[] parseBody(JsonNode read) {
+    private static byte[] parseBody(JsonNode read, boolean tombstone) {
         Optional<byte[]> text = fieldValue(read.path("body"), "body").map(body -> body.getBytes(UTF_8));
         Optional<byte[]> binary =
                 fieldValue(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decodeBase64);
@@ -223,6 +237,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                         && !Arrays.equals(text.get(), binary.get()),
                 "the line has both body and bodyBase64, and they differ; remove one of them");
         return text.or(() -> binary)
+                .or(() -> tombstone ? Optional.of(new byte[0]) : Optional.empty())
                 .orElseThrow(() -> CommandFailure.usage(
                         "the line has no body; use the format that 'argosy consume -o jsonl' prints"));
     }

@@ -19,6 +19,7 @@ import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.name.MessageAttributeRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,6 +52,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "argosy produce orders -m 'first order' --key order-1",
             "argosy produce orders --file orders.csv --columns key=id,body=item",
+            "argosy produce prices --tombstone --key apple",
             "argosy produce reminders -m 'call back' --after 10m",
             "argosy produce jobs -m 'page the engineer' --priority 9 --ttl 30s",
             "argosy produce orders --file orders.csv --columns id=number,body=item --producer-name import"
@@ -113,7 +115,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             names = {"-k", "--key"},
             paramLabel = "KEY",
             description = "Message key, by which you can find the message later. To select the queue by a key, use"
-                    + " --partition-key instead. Can be repeated")
+                    + " --partition-key instead. A compacted topic requires a key, and selects the queue by the first"
+                    + " one. Can be repeated")
     private List<String> keys = new ArrayList<>();
 
     @Option(
@@ -241,11 +244,23 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 paramLabel = "N",
                 description = "Number of test messages to generate")
         private @Nullable Long count;
+
+        @Option(
+                names = "--tombstone",
+                description =
+                        "Send a tombstone: a message without a body, which deletes its key from a compacted topic")
+        private boolean tombstone;
     }
 
     @Override
     public Integer call() throws IOException {
         connection.namespace(namespace);
+        if (source.tombstone) {
+            CommandFailure.throwUsageErrorIf(
+                    keys.isEmpty() && messageGroup == null, "--tombstone requires --key or --message-group");
+            source.text = "";
+            properties.put(MessageAttributeRules.NULL_PROPERTY, "true");
+        }
         CommandFailure.throwUsageErrorIf(rate != null && rate < 1, "--rate must be 1 or more");
         CommandFailure.throwUsageErrorIf(
                 skipLines < 0 || (skipLines > 0 && source.file == null),
@@ -343,7 +358,18 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     private Producer producer(RetryingClusterClient client) {
+        if (lineFormat instanceof JsonLinesFormat json && isCompacted(client)) {
+            json.ignoreSourceQueues();
+        }
         return configure(client.producer()).build();
+    }
+
+    private boolean isCompacted(RetryingClusterClient client) {
+        try {
+            return client.request(asked -> asked.isCompacted(topic));
+        } catch (ArgosyException.Refused e) {
+            throw SendMessage.toCliFailure(e, topic, connection.config());
+        }
     }
 
     private Producer.Builder configure(Producer.Builder producer) {

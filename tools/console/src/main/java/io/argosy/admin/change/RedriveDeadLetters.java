@@ -13,10 +13,13 @@ import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.RedriveOrderIterator;
 import io.argosy.proto.v1.DeadLetter;
+import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
 import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -61,8 +64,8 @@ public record RedriveDeadLetters(
                 for (DeadLetter deadLetter : next) {
                     if (ResourceNames.isRetryTopic(deadLetter.getOriginTopic())) {
                         retried++;
-                    } else if (!onlyThisGroup && topics.add(deadLetter.getOriginTopic())) {
-                        otherGroups.addAll(otherGroupsOf(admin, fanOut, part.group(), deadLetter.getOriginTopic()));
+                    } else if (topics.add(deadLetter.getOriginTopic())) {
+                        otherGroups.addAll(checkOrigin(admin, fanOut, part.group(), deadLetter.getOriginTopic()));
                     }
                 }
                 count += dryRun ? next.size() : redrive(admin, part.group(), next);
@@ -96,23 +99,30 @@ public record RedriveDeadLetters(
     }
 
     /**
-     * Returns the topic's other consumer groups, to warn that they will receive the redriven messages too. Returns none
-     * if the user may not describe the topic, because redriving does not need that permission.
+     * Rejects a compacted topic before the first request, and returns the other consumer groups that will receive the
+     * redriven messages too. Does neither if the user may not describe the topic, because redriving does not need that
+     * permission.
      */
-    private List<String> otherGroupsOf(AdminClient admin, BrokerGroupFanOut fanOut, Group brokerGroup, String topic) {
-
+    private List<String> checkOrigin(AdminClient admin, BrokerGroupFanOut fanOut, Group brokerGroup, String topic) {
+        DescribeTopicResponse origin;
         try {
-            return admin.forGroup(brokerGroup).describeTopic(topic, true).getConsumerGroupsList().stream()
-                    .filter(name -> !name.equals(group))
-                    .toList();
+            origin = admin.forGroup(brokerGroup).describeTopic(topic, true);
         } catch (CommandFailure e) {
             if (!e.isRejected()) {
                 throw e;
             }
-            fanOut.printNote("note: cannot list the other consumer groups of topic " + ControlCharEscaper.escape(topic)
-                    + ": " + e.getMessage());
+            if (!onlyThisGroup) {
+                fanOut.printNote("note: cannot list the other consumer groups of topic "
+                        + ControlCharEscaper.escape(topic) + ": " + e.getMessage());
+            }
             return List.of();
         }
+        CommandFailure.rejectIfPresent(
+                TopicPlacementPolicy.isCompacted(origin.getTopic().getCompaction()),
+                DeadLetterProperties.compactedOriginText(topic));
+        return origin.getConsumerGroupsList().stream()
+                .filter(name -> !onlyThisGroup && !name.equals(group))
+                .toList();
     }
 
     private RedriveOrderIterator deadLetters(AdminClient admin, Group brokerGroup) {

@@ -14,6 +14,7 @@ import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
@@ -77,6 +78,7 @@ public record DisplayMessage(
                 .json("properties", Content::properties)
                 .json("body", content -> content.bodyText.filter(text -> content.missingPermissionText.isEmpty()))
                 .json("bodyBase64", Content::base64Body)
+                .json("tombstone", content -> Optional.of(true).filter(yes -> content.isTombstone()))
                 .jsonIfSet("lacks", Content::missingPermissionText);
 
         public static Content of(Message message, String bodyProblem) {
@@ -118,6 +120,10 @@ public record DisplayMessage(
             } catch (CharacterCodingException e) {
                 return Optional.empty();
             }
+        }
+
+        private boolean isTombstone() {
+            return !body.hasRemaining() && MessageAttributeRules.marksTombstone(properties);
         }
 
         private Optional<String> base64Body() {
@@ -257,6 +263,11 @@ public record DisplayMessage(
     public String body() {
         if (!content.missingPermissionText.isEmpty()) {
             return "(not shown: requires permission to " + content.missingPermissionText + ")";
+        }
+        if (content.isTombstone()) {
+            Optional<String> key =
+                    content.messageGroup.or(() -> content.keys.stream().findFirst());
+            return "(tombstone" + key.map(text -> " of key " + text).orElse("") + ")";
         }
         return content.bodyText.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
     }

@@ -14,6 +14,7 @@ import io.argosy.client.internal.send.MissingQueueErrors;
 import io.argosy.client.internal.send.Partitioner;
 import io.argosy.client.internal.send.SendLane;
 import io.argosy.client.internal.send.SenderContext;
+import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import io.argosy.wire.batch.CompactBatchBuilder.SealedBatch;
@@ -490,6 +491,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
         log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
+        if (failure.code() == Code.ILLEGAL_MESSAGE_KEY_VALUE) {
+            link.refreshRoute(batch.backlog.topic.topic); // The topic became compacted after its route was cached.
+        }
         producerCallbacks.releaseBuffer(batch.bufferedBytes());
         runLockedThenSendReady(() -> finishBatch(request, batch, false));
         ArgosyException exception = producerCallbacks.toException(failure);

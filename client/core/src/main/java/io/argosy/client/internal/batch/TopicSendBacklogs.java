@@ -35,6 +35,7 @@ public final class TopicSendBacklogs {
     private final Map<QueueRef, QueueSendBacklog> backlogsByQueue = new LinkedHashMap<>();
     private List<QueueSendBacklog> writableQueues = List.of();
     private List<String> brokerGroups = List.of();
+    private volatile int keyQueueCount;
     /**
      * The most recent route of the topic, or null if none is known yet. Most route refreshes return the same route, and
      * comparing with this field lets them be skipped.
@@ -114,6 +115,7 @@ public final class TopicSendBacklogs {
         }
         writableQueues = backlogs;
         brokerGroups = route.brokerGroups();
+        keyQueueCount = route.compacted() ? backlogs.size() : 0;
         reachableQueues = reachableQueues();
         // Copy the current queues into a set, because the loop below does one lookup per queue and a topic may have
         // 50,000 queues.
@@ -183,6 +185,11 @@ public final class TopicSendBacklogs {
     /** Returns whether the topic has no batch queued or in flight. */
     boolean isIdle() {
         return busyQueueCount == 0 && lingeringQueues.isEmpty();
+    }
+
+    /** Returns the number of queues over which a compacted topic spreads its keys; otherwise 0. Needs no lock. */
+    public int keyQueueCount() {
+        return keyQueueCount;
     }
 
     int writableQueueCount() {
