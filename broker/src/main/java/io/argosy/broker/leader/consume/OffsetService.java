@@ -205,7 +205,10 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             case BEGINNING -> queues.minOffset(topicId, queueId);
             case END -> queues.stableOffset(topicId, queueId);
             case TIMESTAMP ->
-                queues.offsetAt(topicId, queueId, query.timestampMillis().orElseThrow());
+                Math.min(
+                        queues.stableOffset(topicId, queueId),
+                        queues.offsetAt(
+                                topicId, queueId, query.timestampMillis().orElseThrow()));
         };
     }
 

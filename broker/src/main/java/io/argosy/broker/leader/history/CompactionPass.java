@@ -161,16 +161,15 @@ final class CompactionPass {
         }
         // Every gap is followed by a message, so that each reader reaches the end of the queue.
         long newestOffset = queues.stableOffset(topic.topicId(), selected.queueId()) - 1;
-        MessageEntry entry = MessageEntry.of(row.payload());
-        if (entry.isLost()
-                ? range.transaction() != ConsecutiveMessageRange.NO_TRANSACTION
-                : queues.isAborted(topic.topicId(), selected.queueId(), range)) {
-            // A placeholder needs no row that marks it as aborted.
+        if (queues.isAborted(topic.topicId(), selected.queueId(), range)) {
             return List.of(
                     range.endOffset() <= newestOffset
                             ? JobRow.ofGap(selected.with(range.toGap()))
-                            : new JobRow(selected, MessageEntry.SKIPPED.slice(range, topic.name())));
+                            : new JobRow(
+                                    selected.with(range.toAlwaysAborted()),
+                                    MessageEntry.SKIPPED.slice(range, topic.name())));
         }
+        MessageEntry entry = MessageEntry.of(row.payload());
         BitSet removed = new BitSet();
         entry.forEachKey(range, (offset, bytes, isTombstone) -> {
             KeyOffsetMap.Key key = map.keyOf(selected.queueId(), bytes);

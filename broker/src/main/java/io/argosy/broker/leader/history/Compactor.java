@@ -34,8 +34,11 @@ public final class Compactor {
 
     private static final Duration SMALL_SECTION_WAIT = Duration.ofHours(1);
 
-    /** Applies to the dirty ratio, which a busy topic with few keys reaches again at once. */
-    private static final Duration PASS_INTERVAL_MIN = Duration.ofSeconds(5);
+    /** A busy topic is due again at once. It pauses at least this long, and as long as its last pass took. */
+    private static final Duration PAUSE_MIN = Duration.ofSeconds(5);
+
+    /** Also bounds the effect of a clock that jumps. */
+    private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
 
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
@@ -49,9 +52,10 @@ public final class Compactor {
     private final Dependencies dependencies;
     private final ReplicatedState state;
     private final QueueIndex queues;
-    private final Map<Integer, Long> retryMillisByTopicId = new HashMap<>();
+    private final Map<Integer, Long> pauseEndsByTopicId = new HashMap<>();
     private @Nullable CompactionPass pass;
     private BooleanSupplier passIsCurrent = () -> false;
+    private long passStartMillis;
     private int lastTopicId;
 
     public Compactor(Dependencies dependencies) {
@@ -90,16 +94,25 @@ public final class Compactor {
                     if (pass == null) {
                         pass = nextPass(retainedBytes, appliedIndex, usedRatio, jobBytes);
                         passIsCurrent = isCurrent;
+                        passStartMillis = dependencies.clock.millis();
                     }
                     CompactionPass current = pass;
                     return current == null
                             ? CompletableFuture.completedFuture(false)
                             : current.runStep(jobBytes).thenApply(done -> {
-                                pass = current.isFinished() ? null : current;
+                                if (current.isFinished()) {
+                                    pass = null;
+                                    pause(Math.max(
+                                            PAUSE_MIN.toMillis(), dependencies.clock.millis() - passStartMillis));
+                                }
                                 return true;
                             });
                 })
                 .exceptionally(this::onFailure);
+    }
+
+    private void pause(long millis) {
+        pauseEndsByTopicId.put(lastTopicId, dependencies.clock.millis() + Math.min(millis, PAUSE_MAX.toMillis()));
     }
 
     private boolean isUnchanged(TopicView topic, Map<Integer, Long> compactable) {
@@ -117,7 +130,7 @@ public final class Compactor {
         if (cause instanceof JobSteps.InterruptedJobException || cause instanceof StoreClosedException) {
             throw new CompletionException(cause);
         }
-        retryMillisByTopicId.put(lastTopicId, dependencies.clock.millis() + RETRY_DELAY.toMillis());
+        pause(RETRY_DELAY.toMillis());
         String topic = state.topics().topic(lastTopicId).map(TopicView::name).orElse("");
         log.warn("cannot compact a topic, retrying in a minute topic={}", topic, cause);
         return false;
@@ -126,14 +139,16 @@ public final class Compactor {
     private @Nullable CompactionPass nextPass(
             NavigableMap<Integer, Long> retainedBytes, long appliedIndex, double usedRatio, long jobBytes) {
         long nowMillis = dependencies.clock.millis();
-        retryMillisByTopicId.values().removeIf(millis -> millis <= nowMillis);
+        pauseEndsByTopicId
+                .values()
+                .removeIf(millis -> millis <= nowMillis || millis > nowMillis + PAUSE_MAX.toMillis());
         List<Map.Entry<Integer, Long>> inTurn =
                 new ArrayList<>(retainedBytes.tailMap(lastTopicId, false).entrySet());
         inTurn.addAll(retainedBytes.headMap(lastTopicId, true).entrySet());
         for (Map.Entry<Integer, Long> next : inTurn) {
             lastTopicId = next.getKey();
             TopicView topic = state.topics().topic(lastTopicId).orElse(null);
-            if (topic == null || retryMillisByTopicId.containsKey(lastTopicId)) {
+            if (topic == null || pauseEndsByTopicId.containsKey(lastTopicId)) {
                 continue;
             }
             CompactionProgress progress = state.history().manifest().compactionOf(lastTopicId);
@@ -164,8 +179,7 @@ public final class Compactor {
                     : Math.min(policy.dirtyRatio(), CROWDED_DIRTY_RATIO);
             boolean isDirty = ageMillis >= 0
                     && dirtyBytes >= ratio * (dirtyBytes + cleanBytes)
-                    && (dirtyBytes >= SECTION_BYTES_MIN || ageMillis >= SMALL_SECTION_WAIT.toMillis())
-                    && Math.abs(nowMillis - progress.finishedMillis()) >= PASS_INTERVAL_MIN.toMillis();
+                    && (dirtyBytes >= SECTION_BYTES_MIN || ageMillis >= SMALL_SECTION_WAIT.toMillis());
             return isDirty
                     || ageMillis >= policy.maxLagMillis()
                     || progress.expiredTombstoneIndex(nowMillis, policy.deleteRetention()) > 0;

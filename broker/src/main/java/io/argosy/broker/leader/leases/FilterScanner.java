@@ -66,7 +66,10 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_BATCH_SIZE);
         queueMessages.visitMessageGroupHashes(topicId, queueId, first, maxCount, (offset, hash) -> {
             while (hashes.size() < Math.min(maxCount, offset - first + 1)) {
-                hashes.add(first + hashes.size() == offset ? hash : FifoDeliveryScheduler.REMOVED_HASH);
+                hashes.add(
+                        first + hashes.size() == offset
+                                ? Math.max(hash, FifoDeliveryScheduler.REMOVED_HASH + 1)
+                                : FifoDeliveryScheduler.REMOVED_HASH);
             }
         });
         return new GroupHashes(queueMessages.minOffset(topicId, queueId), first, hashes);

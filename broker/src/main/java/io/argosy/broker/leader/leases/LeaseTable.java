@@ -758,7 +758,9 @@ public final class LeaseTable {
             for (UnackedRange delivery : findAll(queue, gap.from(), gap.to())) {
                 skipUndelivered(queue, first, delivery.offset);
                 first = delivery.offset + 1;
-                if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
+                if (delivery.state == UnackedRange.State.AWAITING_RETRY
+                        || (delivery.state == UnackedRange.State.IN_FLIGHT
+                                && delivery.lease.clientId().isEmpty())) {
                     remove(delivery);
                     applyAndRecord(queue, new ProgressChange.Acked(delivery.offset, 1));
                 }

@@ -7,6 +7,7 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.server.session.ClientKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -571,6 +572,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         FifoDeliveryScheduler groups = queue.fifoScheduler.orElseThrow();
         leases.dropBelow(queueId, minOffset);
         groups.onScanned(first, hashes);
+        if (hashes.contains(FifoDeliveryScheduler.REMOVED_HASH)) {
+            // A removed message would block all message groups until its retry delay ends.
+            leases.skipGaps(
+                    queueId,
+                    leases.findAll(queue, first, first + hashes.size()).stream()
+                            .filter(delivery ->
+                                    hashes.get((int) (delivery.offset - first)) == FifoDeliveryScheduler.REMOVED_HASH)
+                            .map(delivery -> new OffsetInterval(delivery.offset, delivery.offset + 1))
+                            .toList());
+        }
         onQueueMayHaveMessages(queue);
     }
 

@@ -25,7 +25,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -97,6 +97,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     /** Returns the measurements after the deletion. */
     private CompletableFuture<SpacePolicy> deleteMessages(RetentionCheck check) {
+        Set<TopicView> plannedTopics = Set.copyOf(state.topics().allIncludingDeleted());
         SpacePolicy policy = dependencies.space().refresh();
         RetentionConfig config = dependencies.config();
         // The log frees only whole segments, so one more is deleted.
@@ -104,11 +105,9 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 check.usedRatio() >= config.trimAtUsedRatio(), Math.min(config.segmentBytes(), check.limitBytes() / 8));
         var planner = new StartOffsetPlanner(queues);
         List<StartOffset> offsets = new ArrayList<>();
-        Map<Integer, TopicView> topics = new HashMap<>();
         for (TopicBacklog backlog : policy.backlogs()) {
             long keptBytes = kept.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE);
             offsets.addAll(planner.plan(backlog, keptBytes, policy.reserveOf(backlog), check));
-            topics.put(backlog.topic().topicId(), backlog.topic());
         }
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(policy);
@@ -122,9 +121,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     if (offsets.stream()
                             .mapToInt(StartOffset::topicId)
                             .distinct()
-                            .anyMatch(id -> !state.topics()
+                            .anyMatch(id -> state.topics()
                                     .topicIncludingDeleted(id)
-                                    .equals(Optional.ofNullable(topics.get(id))))) {
+                                    .filter(plannedTopics::contains)
+                                    .isEmpty())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
                     return steps.awaitOutcome((Consumer<Outcome<Object>> listener) -> new TopicTruncator(

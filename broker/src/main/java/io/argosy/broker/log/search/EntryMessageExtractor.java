@@ -7,6 +7,7 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
@@ -23,7 +24,7 @@ import java.util.function.IntFunction;
  *
  * @param topics resolves topic IDs to names, because batches from the Argosy client store only the ID
  */
-record EntryMessageExtractor(TopicCatalog topics) {
+record EntryMessageExtractor(TopicCatalog topics, QueueIndex queues) {
 
     /** Visits the matches in order, including messages that never reached a queue, such as duplicates. */
     void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageLogOccurrence> found) {
@@ -84,6 +85,11 @@ record EntryMessageExtractor(TopicCatalog topics) {
             Consumer<MessageLogOccurrence> found) {
         List<Integer> ordinals = new ArrayList<>();
         matcher.findIn(records, index -> ordinals.add(messages.firstOrdinal() + index));
+        if (records.batch().isTransactional()) {
+            // Only committed records have an offset.
+            ordinals.removeIf(ordinal -> queues.offsetOf(records.topicId(), records.queueId(), entry.index(), ordinal)
+                    .isEmpty());
+        }
         Optional<TopicView> topic = topics.topic(records.topicId());
         if (ordinals.isEmpty() || topic.isEmpty()) {
             return;

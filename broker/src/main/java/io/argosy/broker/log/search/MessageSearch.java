@@ -84,7 +84,7 @@ public final class MessageSearch {
         this.log = log;
         this.sources = sources;
         this.nanoClock = nanoClock;
-        this.messageExtractor = new EntryMessageExtractor(sources.topics);
+        this.messageExtractor = new EntryMessageExtractor(sources.topics, sources.queues);
         this.topicPages = new TopicMessagePager(sources.queues, sources.reader);
         this.trimmedMessageSearch = new TrimmedMessageSearch(
                 new TrimmedPendingSearch(sources.pendingTable), new CopiedMessageSearch(sources.queues, topicPages));
@@ -102,7 +102,13 @@ public final class MessageSearch {
             throw new IllegalArgumentException(
                     "'" + query.pageToken() + "' is not a valid position to continue the search from");
         }
-        SearchPosition end = SearchPosition.after(appliedIndex());
+        long applied = appliedIndex();
+        // A client that follows a topic continues at the end, so the end must not pass records that are committed
+        // later.
+        SearchPosition end = SearchPosition.after(
+                query.newestFirst() || !query.id().isEmpty()
+                        ? applied
+                        : Math.min(applied, sources.queues.transactions().oldestBeginIndexOf(query.topicIds())));
         // The continuation token may point beyond this replica's applied log, because the replica may have just
         // restarted.
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();

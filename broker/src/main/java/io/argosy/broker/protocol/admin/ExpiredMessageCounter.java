@@ -56,7 +56,7 @@ record ExpiredMessageCounter(ConsumerGroupTable groups, QueueIndex index, long n
         long end = queue.endOffset();
         for (ConsecutiveMessageRange range :
                 index.locate(queue.topicId(), queue.queueId(), queue.baseOffset(), messagesMax)) {
-            for (int i = 0; i < range.count(); i++) {
+            for (int i = 0; i < range.count() && !range.isAborted(); i++) {
                 long offset = range.baseOffset() + i;
                 if (range.deadlineMillis(i) <= nowMillis
                         && !progress.isAcked(offset)

@@ -107,7 +107,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
     private SoughtQueue queueResetResult(
             SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
         long min = dependencies.state().queues().minOffset(topic.topicId(), queueId);
-        long max = dependencies.state().queues().maxOffset(topic.topicId(), queueId);
+        long max = dependencies.state().queues().stableOffset(topic.topicId(), queueId);
         long from = Math.max(min, progress.map(QueueView::baseOffset).orElse(min));
         long wanted = switch (request.getToCase()) {
             case TIME_MILLIS ->

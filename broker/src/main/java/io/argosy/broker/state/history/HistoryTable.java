@@ -76,8 +76,8 @@ public final class HistoryTable implements CommandApplier {
                 row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files), Map.copyOf(compactions));
     }
 
-    /** Sets the listener that gets a topic's previous progress while a compaction commit is applied. */
-    public void beforeCompactionCommit(Consumer<CompactionProgress> listener) {
+    /** Sets the listener that gets a topic's previous progress while the end of a pass is applied. */
+    public void onPassFinished(Consumer<CompactionProgress> listener) {
         compactionListener = listener;
     }
 
@@ -212,7 +212,10 @@ public final class HistoryTable implements CommandApplier {
                                 key(COMPACTION_PREFIX, progress.topicId()),
                                 progress.writeTo(ByteBuffer.allocate(CompactionProgress.ENCODED_BYTES))
                                         .array());
-                        compactionListener.accept(applied.compactionOf(progress.topicId()));
+                        CompactionProgress before = applied.compactionOf(progress.topicId());
+                        if (before.cleanIndex() != progress.cleanIndex()) {
+                            compactionListener.accept(before);
+                        }
                         updateCompactions(all -> all.put(progress.topicId(), progress));
                     });
         }

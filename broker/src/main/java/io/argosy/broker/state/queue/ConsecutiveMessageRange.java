@@ -32,7 +32,7 @@ import java.util.Optional;
  * ttls                   0, 8, 8n  time to live in milliseconds, or 0 for none; from feature level 18 on
  * recordTimes               0, 16  the highest record time of a record batch, or -2^63 for other messages; then the
  *                                  highest record time of the queue so far; from feature level 19 on
- * transaction                0, 8  the log index of its BEGIN; from feature level 21 on
+ * transaction                0, 8  the log index of its BEGIN, or -1; from feature level 21 on
  * size                    0, 2, 4  the bytes of log that the messages take; 4 bytes if the highest bit is set
  * bytesBefore                0, 8  the sum of the sizes of all earlier ranges of the queue
  * </pre>
@@ -53,6 +53,9 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     /** The transaction of messages that are not part of a Kafka transaction. */
     public static final long NO_TRANSACTION = 0;
+
+    /** The transaction of aborted messages whose place compaction has kept. */
+    static final long ALWAYS_ABORTED = -1;
 
     /** The batch time of messages that are not a record batch. */
     static final long NO_BATCH_TIME = Long.MIN_VALUE;
@@ -214,6 +217,13 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     /** Returns whether readers must skip these messages. Only the ranges that {@link QueueIndex} locates for readers can say so. */
     public boolean isAborted() {
         return aborted;
+    }
+
+    /** Returns a copy of a whole transactional range that counts as aborted without a row in the state. */
+    public ConsecutiveMessageRange toAlwaysAborted() {
+        byte[] range = encodedRow.clone();
+        LONG_HANDLE.set(range, sizePosition(range, 0) - Long.BYTES, ALWAYS_ABORTED);
+        return decode(baseOffset, queueBytesBeforeBaseOffset, range);
     }
 
     ConsecutiveMessageRange asAborted() {

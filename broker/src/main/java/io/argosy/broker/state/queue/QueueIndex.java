@@ -136,7 +136,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.historyUsage = new HistoryUsage(history, startOffsets, topics);
         history.onChange(this::cleanAfterCompaction);
         this.transactions = new TransactionalRanges(store);
-        history.beforeCompactionCommit(before -> transactions.forgetUpToIndex(before.topicId(), before.cleanIndex()));
+        history.onPassFinished(before -> transactions.forgetUpToIndex(before.topicId(), before.cleanIndex()));
         this.store = store;
         this.topics = topics;
         this.savedMessages = new SavedMessageTable(store);

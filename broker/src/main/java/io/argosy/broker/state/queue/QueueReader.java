@@ -156,14 +156,8 @@ public final class QueueReader {
         CompletableFuture<List<StoredMessages>> continueRead(List<LogEntry> fetched) {
             while (nextIndex < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange range = ranges.get(nextIndex);
-                // The log entry of a compacted range can hold aborted records that nothing marks as such any more.
-                Optional<MessageEntry> known = range.isAborted()
-                        ? Optional.of(MessageEntry.SKIPPED)
-                        : range.transaction() == ConsecutiveMessageRange.NO_TRANSACTION || !queues.hasGaps(topicId)
-                                ? Optional.empty()
-                                : readCopy(range);
-                if (known.isPresent()) {
-                    collectMessages(range, known.get());
+                if (range.isAborted()) {
+                    collectMessages(range, MessageEntry.SKIPPED);
                     nextIndex++;
                     continue;
                 }

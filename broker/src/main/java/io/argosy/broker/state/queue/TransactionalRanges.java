@@ -69,6 +69,15 @@ public final class TransactionalRanges {
         return oldest.isEmpty() ? Optional.empty() : Optional.ofNullable(oldest.get(new Queue(topicId, queueId)));
     }
 
+    /** Returns a log index that precedes all open records of the topics; {@link Long#MAX_VALUE} if they have none. */
+    public long oldestBeginIndexOf(Set<Integer> topicIds) {
+        return visibleOldest.entrySet().stream()
+                .filter(entry -> topicIds.contains(entry.getKey().topicId))
+                .mapToLong(entry -> entry.getValue().beginIndex)
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Returns the queues that have records of an open transaction, with the offset of the first. Does not block. */
     public Map<Queue, Long> firstOffsetsOf(long beginIndex) {
         return Collections.unmodifiableMap(firstOffsetsByTransaction.getOrDefault(beginIndex, Map.of()));
@@ -79,9 +88,10 @@ public final class TransactionalRanges {
     }
 
     boolean isAborted(int topicId, int queueId, long beginIndex) {
-        return topicsWithAborts.contains(topicId)
-                && store.get(Family.RECENT_IDS, key(ABORTED_ROW, topicId, queueId, beginIndex))
-                        .isPresent();
+        return beginIndex == ConsecutiveMessageRange.ALWAYS_ABORTED
+                || (topicsWithAborts.contains(topicId)
+                        && store.get(Family.RECENT_IDS, key(ABORTED_ROW, topicId, queueId, beginIndex))
+                                .isPresent());
     }
 
     /** Records a batch of an open transaction, and returns whether it is the first in its queue. */

@@ -67,7 +67,9 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
     // Only the applier thread uses the following fields.
     private final Map<Long, Long> openBytesByUser = new HashMap<>();
     private long openBytes;
-    private boolean commitsOffsets;
+
+    /** The transaction whose offsets are being committed; 0 for an ordinary commit. */
+    private long committingIndex;
 
     public ProducerTransactionTable(StateStore store, QueueIndex queues, ConsumerGroupTable groups) {
         this(store, queues, groups, TransactionalIdStore.IDS_MAX, OPEN_BYTES_MAX);
@@ -196,7 +198,10 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
                 ids.put(open, logIndex, nowMillis);
             }
             for (QueueChange change : command.offsets()) {
-                charge(open, stagedOffsets.put(open.beginIndex(), change.queue(), (CommittedOffset) change.change()));
+                charge(
+                        open,
+                        stagedOffsets.put(
+                                open.beginIndex(), change.queue(), (CommittedOffset) change.change(), logIndex));
             }
             return open.asOutcome();
         }
@@ -261,9 +266,9 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
                 .map(entry -> new QueueChange(entry.getKey(), entry.getValue()))
                 .toList();
         if (commits) {
-            commitsOffsets = true;
+            committingIndex = beginIndex;
             groups.apply(TransactionCommand.toProgress(nowMillis, offsets), nowMillis);
-            commitsOffsets = false;
+            committingIndex = 0;
         }
         offsets.forEach(change -> charge(open, -stagedOffsets.remove(beginIndex, change.queue())));
         charge(
@@ -276,10 +281,10 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         writes.delete(openKey(beginIndex));
     }
 
-    /** An ordinary commit or a reset takes precedence over the offsets that were staged before it. */
+    /** A commit or a reset takes precedence over the offsets that were staged before it. */
     private void unstage(GroupQueueKey queue) {
-        if (!commitsOffsets && stagedOffsets.isStaged(queue)) {
-            for (long beginIndex : stagedOffsets.transactionsOf(queue)) {
+        if (stagedOffsets.isStaged(queue)) {
+            for (long beginIndex : stagedOffsets.transactionsBefore(queue, committingIndex)) {
                 charge(
                         Objects.requireNonNull(openByBeginIndex.get(beginIndex)),
                         -stagedOffsets.remove(beginIndex, queue));

@@ -10,10 +10,9 @@ import io.argosy.broker.state.store.StoreWriteBuffer;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -34,7 +33,8 @@ final class StagedOffsets {
     /** Sorted, so that a commit applies them in the same order before and after a restart. */
     private final Map<Long, Map<GroupQueueKey, CommittedOffset>> byTransaction = new HashMap<>();
 
-    private final Map<GroupQueueKey, Set<Long>> transactionsByQueue = new ConcurrentHashMap<>();
+    /** For each queue, the log index at which a transaction staged its offset, by the begin index. */
+    private final Map<GroupQueueKey, Map<Long, Long>> transactionsByQueue = new ConcurrentHashMap<>();
 
     StagedOffsets(StoreWriteBuffer writes) {
         this.writes = writes;
@@ -49,7 +49,8 @@ final class StagedOffsets {
             add(
                     place.getLong(1),
                     new GroupQueueKey(new String(key, 17, key.length - 17, UTF_8), place.getInt(9), place.getInt(13)),
-                    new CommittedOffset(in.getLong(0), new String(value, 12, value.length - 12, UTF_8), in.getInt(8)));
+                    new CommittedOffset(in.getLong(0), new String(value, 20, value.length - 20, UTF_8), in.getInt(8)),
+                    in.getLong(12));
             return true;
         });
     }
@@ -62,8 +63,14 @@ final class StagedOffsets {
         return transactionsByQueue.containsKey(queue);
     }
 
-    Set<Long> transactionsOf(GroupQueueKey queue) {
-        return Set.copyOf(transactionsByQueue.getOrDefault(queue, Set.of()));
+    /** Returns the transactions that staged an offset of the queue before the given one did; all if that has staged none. */
+    List<Long> transactionsBefore(GroupQueueKey queue, long beginIndex) {
+        Map<Long, Long> staged = transactionsByQueue.getOrDefault(queue, Map.of());
+        long logIndex = staged.getOrDefault(beginIndex, Long.MAX_VALUE);
+        return staged.entrySet().stream()
+                .filter(other -> other.getValue() < logIndex)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     Map<GroupQueueKey, CommittedOffset> of(long beginIndex) {
@@ -71,23 +78,24 @@ final class StagedOffsets {
     }
 
     /** Returns by how many bytes the transaction has grown. */
-    long put(long beginIndex, GroupQueueKey queue, CommittedOffset offset) {
+    long put(long beginIndex, GroupQueueKey queue, CommittedOffset offset, long logIndex) {
         CommittedOffset old = of(beginIndex).get(queue);
-        add(beginIndex, queue, offset);
+        add(beginIndex, queue, offset, logIndex);
         byte[] metadata = offset.metadata().getBytes(UTF_8);
         writes.put(
                 key(beginIndex, queue),
-                ByteBuffer.allocate(12 + metadata.length)
+                ByteBuffer.allocate(20 + metadata.length)
                         .putLong(offset.offset())
                         .putInt(offset.epoch())
+                        .putLong(logIndex)
                         .put(metadata)
                         .array());
         return bytesOf(queue, offset) - (old == null ? 0 : bytesOf(queue, old));
     }
 
-    private void add(long beginIndex, GroupQueueKey queue, CommittedOffset offset) {
+    private void add(long beginIndex, GroupQueueKey queue, CommittedOffset offset, long logIndex) {
         byTransaction.computeIfAbsent(beginIndex, index -> new TreeMap<>(ORDER)).put(queue, offset);
-        transactionsByQueue.computeIfAbsent(queue, key -> new HashSet<>()).add(beginIndex);
+        transactionsByQueue.computeIfAbsent(queue, key -> new HashMap<>()).put(beginIndex, logIndex);
     }
 
     /** Removes an offset that is staged, and returns its size. */
@@ -95,7 +103,7 @@ final class StagedOffsets {
         CommittedOffset offset = Objects.requireNonNull(of(beginIndex).remove(queue));
         byTransaction.computeIfPresent(beginIndex, (index, offsets) -> offsets.isEmpty() ? null : offsets);
         transactionsByQueue.computeIfPresent(
-                queue, (key, indexes) -> indexes.remove(beginIndex) && indexes.isEmpty() ? null : indexes);
+                queue, (key, indexes) -> indexes.remove(beginIndex) != null && indexes.isEmpty() ? null : indexes);
         writes.delete(key(beginIndex, queue));
         return bytesOf(queue, offset);
     }

@@ -199,6 +199,19 @@ class GapConsumingTest extends ConsumerGroupFixture {
         assertThat(consumeAvailable()).containsExactly("new");
     }
 
+    @Test
+    void removedMessageInARetryDelayBlocksNothingAfterALeaderChange() {
+        createTopic(Reader.FIFO);
+        send("old", "new");
+        assertThat(nack(receive(true).messages().get(0), 3600, "grpc-java")).isEqualTo(Code.OK);
+        advanceTime(1);
+        remove(offset -> offset == 0);
+        term++;
+        leadershipListeners.forEach(Runnable::run);
+
+        assertThat(consumeAvailable()).containsExactly("new");
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "TAG_FILTER", "SQL_FILTER"})
     void pullFromInsideAGapReturnsTheNextMessage(Reader used) {

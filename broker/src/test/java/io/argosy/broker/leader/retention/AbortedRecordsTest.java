@@ -90,6 +90,26 @@ class AbortedRecordsTest extends HistoryFixture {
     }
 
     @Test
+    void abortedEndOfACompactedQueueIsNotFoundAfterItsRowIsGone() {
+        raiseLevel(Feature.HISTORY_FILES);
+        leader.commit(BrokerFixtures.compactedTopic(
+                now(), "table", 2, CompactionPolicy.of(CleanupPolicy.COMPACT, 0, 0, 1, 0.5)));
+        steps.run(false, "aborted");
+        long logIndex = leader.raft.status().lastIndex() - 1;
+        for (int pass = 0; pass < 3; pass++) {
+            Claim other = steps.begin(steps.init("other"));
+            steps.send(other, 1, "x");
+            steps.end(other, true);
+            settle();
+        }
+
+        assertThat(abortedRowCount()).isZero();
+        assertThat(leader.queues.rangeAt(1, 0, 0).orElseThrow().logIndex()).isEqualTo(logIndex);
+        assertThat(leader.queues.offsetOf(1, 0, logIndex, 0)).isEmpty();
+        assertThat(steps.values(0)).isEmpty();
+    }
+
+    @Test
     void truncationPassesAnOpenTransaction() {
         createTopic(CleanupPolicy.DELETE);
         Claim open = steps.begin(steps.init("open"));

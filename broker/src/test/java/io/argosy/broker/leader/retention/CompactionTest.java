@@ -28,10 +28,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -285,6 +287,21 @@ class CompactionTest extends HistoryFixture {
 
         assertThat(records()).containsExactly("1:a=2");
         assertThat(messages(other)).isEqualTo(before);
+    }
+
+    @Test
+    void topicThatIsAlwaysDuePausesBetweenPasses() {
+        createTopic(1);
+        Set<Long> passEnds = new HashSet<>();
+        for (int i = 0; i < 100; i++) {
+            send("a=" + i);
+            leader.nowMillis.addAndGet(100);
+            leader.machine.flush();
+            retention.check();
+            passEnds.add(leader.state.history().manifest().compactionOf(TOPIC).finishedMillis());
+        }
+
+        assertThat(passEnds).hasSizeBetween(2, 3);
     }
 
     @Test

@@ -105,6 +105,18 @@ class HistoryRetentionTest extends HistoryFixture {
     }
 
     @Test
+    void sizeLimitAppliesWhileATopicLeavesForever() {
+        int orders = createTopic("orders", 1, FOREVER);
+        leader.commit(new ConfigureTopic(now(), "orders", sizeLimitOf(5)));
+        configureWithGracePeriod(retentionOf(THREE_DAYS));
+        store(orders, 20);
+
+        settle();
+
+        assertThat(startOffset(orders)).isGreaterThan(10);
+    }
+
+    @Test
     void nothingExpiresForADayAfterARestore() {
         int orders = createTopic("orders", 1, Duration.ofHours(2));
         store(orders, 5);

@@ -49,6 +49,7 @@ import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.transaction.TransactionFixture;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -393,6 +394,32 @@ class MessageSearchTest {
                 .allSatisfy(id -> assertThat(search().find(queryById(id)).messages())
                         .map(MessageSearchTest::idOf)
                         .containsExactly(id));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, ''", "true, a", "false, ''", "false, a"})
+    void followerOfATopicFindsAndTracesATransactionOnlyOnceItIsCommitted(boolean commits, String key) {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        send("orders", 0, "other");
+        var steps = new TransactionFixture(() -> leader);
+        var open = steps.begin(steps.init("open"));
+        steps.send(open, 0, "a");
+        String id = RecordBatchExpander.messageId(
+                PublishRecords.decode(leader.messageLog
+                        .cachedEntry(leader.raft.status().lastIndex())
+                        .orElseThrow()
+                        .payload()),
+                0);
+        MessageSearch.Page before = search().find(query("orders", key, false, 10, ""));
+        assertThat(before.messages()).map(MessageSearchTest::idOf).doesNotContain(id);
+        assertThat(history(id).events()).isEmpty();
+
+        steps.end(open, commits);
+
+        assertThat(search().find(query("orders", key, false, 10, before.logEndPageToken()))
+                        .messages())
+                .hasSize(commits ? 1 : 0);
+        assertThat(history(id).events()).hasSize(commits ? 1 : 0);
     }
 
     @Test

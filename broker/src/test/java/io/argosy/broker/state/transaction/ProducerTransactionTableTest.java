@@ -221,6 +221,21 @@ class ProducerTransactionTableTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    void offsetThatWasStagedLastWinsInEitherOrderOfTheCommits(boolean lastCommitsFirst) {
+        Claim b = steps.begin(steps.init("b"));
+        Claim a = steps.begin(steps.init("a"));
+        stage(a, false, 10);
+        stage(b, false, 20);
+        restart();
+
+        steps.end(lastCommitsFirst ? b : a, true);
+        steps.end(lastCommitsFirst ? a : b, true);
+
+        assertThat(committedOffset()).contains(20L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
     void restoreAbortsAndForgetsUnlessItIsLossless(boolean lossless) {
         Claim idle = steps.init("idle");
         Claim a = steps.begin(steps.init("a"));
