@@ -4,6 +4,7 @@ import static io.argosy.broker.KafkaAdminClient.assertRejected;
 import static io.argosy.broker.KafkaAdminClient.resource;
 import static io.argosy.broker.KafkaAdminClient.topic;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.proto.v1.CleanupPolicy;
@@ -17,12 +18,16 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -144,6 +149,25 @@ final class KafkaTopicSettingsTest {
 
         assertThat(replace(name, kept).errorCode()).isZero();
         assertThat(ownSettings(name)).isEqualTo(parse(kept));
+    }
+
+    @Test
+    void recordWithoutAKeyFailsAtOnceAndItsProducerContinues() throws Exception {
+        String name = create(COMPACT);
+        Map<String, Object> settings =
+                Map.of("bootstrap.servers", cluster.broker(1).clientAddress().toString());
+        try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>(name, "", "empty key")).get();
+            assertThatThrownBy(producer.send(new ProducerRecord<>(name, "no key"))::get)
+                    .cause()
+                    .isInstanceOf(InvalidRecordException.class)
+                    .hasMessageContainingAll("compacted", "key");
+
+            assertThat(producer.send(new ProducerRecord<>(name, "tombstone", null))
+                            .get()
+                            .offset())
+                    .isEqualTo(1);
+        }
     }
 
     private static Map<String, String> parse(String settings) {

@@ -10,25 +10,59 @@ import static io.argosy.chaos.frames.AdminRequests.describeConfigs;
 import static io.argosy.chaos.frames.AdminRequests.newTopic;
 import static io.argosy.chaos.frames.AdminRequests.replaceConfigs;
 import static io.argosy.chaos.frames.AdminRequests.setConfigs;
+import static io.argosy.chaos.frames.ConfigProbes.configs;
+import static io.argosy.chaos.frames.ConfigProbes.observeAcceptance;
+import static io.argosy.chaos.frames.ConfigProbes.observeChange;
 
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
 /** DescribeConfigs, AlterConfigs and IncrementalAlterConfigs. */
 final class ConfigScenarios {
+
+    private static final String KAFKA_DEFAULTS = """
+            cleanup.policy=delete
+            compression.gzip.level=-1
+            compression.lz4.level=9
+            compression.type=producer
+            compression.zstd.level=3
+            delete.retention.ms=86400000
+            file.delete.delay.ms=60000
+            flush.messages=9223372036854775807
+            flush.ms=9223372036854775807
+            follower.replication.throttled.replicas=
+            index.interval.bytes=4096
+            leader.replication.throttled.replicas=
+            local.retention.bytes=-2
+            local.retention.ms=-2
+            max.compaction.lag.ms=9223372036854775807
+            max.message.bytes=1048588
+            message.timestamp.after.max.ms=3600000
+            message.timestamp.before.max.ms=9223372036854775807
+            message.timestamp.type=CreateTime
+            min.cleanable.dirty.ratio=0.5
+            min.compaction.lag.ms=0
+            min.insync.replicas=1
+            preallocate=false
+            remote.log.copy.disable=false
+            remote.log.delete.on.disable=false
+            remote.storage.enable=false
+            retention.bytes=-1
+            retention.ms=604800000
+            segment.bytes=1073741824
+            segment.index.bytes=10485760
+            segment.jitter.ms=0
+            segment.ms=604800000
+            unclean.leader.election.enable=false
+            """;
 
     private ConfigScenarios() {}
 
@@ -93,11 +127,11 @@ final class ConfigScenarios {
     static void replacement(Scenario s) {
         ConfigResource topic = configOf(s.topic().name());
         s.observeEachVersion(ApiKeys.ALTER_CONFIGS, version -> s.call(replaceConfigs(topic, ONE_DAY), version));
-        change(s, "validate only", topic, replaceConfigs(topic).setValidateOnly(true));
-        change(s, "valid and unknown key", topic, replaceConfigs(topic, "retention.ms=3600000", "unknown=1"));
-        change(s, "repeated key", topic, replaceConfigs(topic, ONE_DAY, ONE_DAY));
-        change(s, "null value", topic, replaceConfigs(topic, RETENTION));
-        change(s, "omitted key", topic, replaceConfigs(topic));
+        observeChange(s, "validate only", topic, replaceConfigs(topic).setValidateOnly(true));
+        observeChange(s, "valid and unknown key", topic, replaceConfigs(topic, "retention.ms=3600000", "unknown=1"));
+        observeChange(s, "repeated key", topic, replaceConfigs(topic, ONE_DAY, ONE_DAY));
+        observeChange(s, "null value", topic, replaceConfigs(topic, RETENTION));
+        observeChange(s, "omitted key", topic, replaceConfigs(topic));
         s.ask("no resources", new AlterConfigsRequestData());
         // Kafka does not respond to a request that repeats a resource.
     }
@@ -105,38 +139,28 @@ final class ConfigScenarios {
     static void incrementalChanges(Scenario s) {
         ConfigResource topic = configOf(s.topic().name());
         s.observeEachVersion(ApiKeys.INCREMENTAL_ALTER_CONFIGS, version -> s.call(setConfigs(topic, ONE_DAY), version));
-        change(
+        observeChange(
                 s,
                 "validate only",
                 topic,
                 setConfigs(topic, "retention.ms=3600000").setValidateOnly(true));
-        change(s, "valid and unknown key", topic, setConfigs(topic, "retention.ms=3600000", "unknown=1"));
-        change(s, "repeated key", topic, setConfigs(topic, ONE_DAY, ONE_DAY));
-        change(s, "null value", topic, setConfigs(topic, RETENTION));
-        change(s, "omitted key", topic, setConfigs(topic));
-        change(s, "unknown operation", topic, changeConfigs(topic, (byte) 9, ONE_DAY));
-        change(s, "append to a number", topic, changeConfigs(topic, OpType.APPEND.id(), ONE_DAY));
-        change(s, "fraction of a second", topic, setConfigs(topic, "retention.ms=3600001"));
-        change(s, "delete", topic, changeConfigs(topic, OpType.DELETE.id(), RETENTION));
-        change(s, "delete an unknown key", topic, changeConfigs(topic, OpType.DELETE.id(), "unknown"));
+        observeChange(s, "valid and unknown key", topic, setConfigs(topic, "retention.ms=3600000", "unknown=1"));
+        observeChange(s, "repeated key", topic, setConfigs(topic, ONE_DAY, ONE_DAY));
+        observeChange(s, "null value", topic, setConfigs(topic, RETENTION));
+        observeChange(s, "omitted key", topic, setConfigs(topic));
+        observeChange(s, "unknown operation", topic, changeConfigs(topic, (byte) 9, ONE_DAY));
+        observeChange(s, "append to a number", topic, changeConfigs(topic, OpType.APPEND.id(), ONE_DAY));
+        observeChange(s, "fraction of a second", topic, setConfigs(topic, "retention.ms=3600001"));
+        observeChange(s, "delete", topic, changeConfigs(topic, OpType.DELETE.id(), RETENTION));
+        observeChange(s, "delete an unknown key", topic, changeConfigs(topic, OpType.DELETE.id(), "unknown"));
         IncrementalAlterConfigsRequestData repeated = setConfigs(topic, ONE_DAY);
         repeated.resources().add(repeated.resources().iterator().next().duplicate());
         s.ask("repeated resource", repeated);
         s.ask("no resources", new IncrementalAlterConfigsRequestData());
-        for (OpType operation : List.of(OpType.APPEND, OpType.SUBTRACT)) {
-            for (String policy : List.of("delete", "compact")) {
-                s.observe(
-                        operation + " " + policy,
-                        s.errors(s.call(changeConfigs(topic, operation.id(), "cleanup.policy=" + policy)
-                                .setValidateOnly(true))));
-            }
-        }
-        change(s, "tuning", topic, setConfigs(topic, "segment.ms=3600000"));
+        observeChange(s, "tuning", topic, setConfigs(topic, "segment.ms=3600000"));
     }
 
-    /** Each line has the distinct results of the three requests that take settings. */
     static void acceptedValues(Scenario s) {
-        ConfigResource topic = configOf(s.topic().name());
         for (String setting : List.of(
                 "cleanup.policy=delete",
                 "cleanup.policy=compact",
@@ -144,15 +168,25 @@ final class ConfigScenarios {
                 "cleanup.policy=other",
                 "compression.type=producer",
                 "compression.type=gzip",
-                "delete.retention.ms=1000",
+                "compression.type=uncompressed",
+                "compression.type=none",
                 "flush.messages=1",
                 "max.message.bytes=1000000",
                 "max.message.bytes=10000000",
+                "max.message.bytes=-1",
+                "message.downconversion.enable=true",
+                "message.format.version=3.0-IV1",
+                "message.timestamp.after.max.ms=1000",
+                "message.timestamp.after.max.ms=" + Long.MAX_VALUE,
+                "message.timestamp.before.max.ms=1000",
+                "message.timestamp.difference.max.ms=" + Long.MAX_VALUE,
                 "message.timestamp.type=CreateTime",
                 "message.timestamp.type=LogAppendTime",
                 "min.insync.replicas=1",
                 "min.insync.replicas=2",
                 "min.insync.replicas=0",
+                "preallocate=maybe",
+                "retention.bytes=-2",
                 "retention.bytes=-1",
                 "retention.bytes=1000000",
                 "retention.ms=-1",
@@ -161,45 +195,35 @@ final class ConfigScenarios {
                 "retention.ms=1000",
                 "retention.ms= 3600000",
                 "retention.ms=",
+                "retention.ms=3153600000000",
                 "retention.ms=" + Long.MAX_VALUE,
                 "segment.bytes=52428800",
                 "segment.bytes=large",
                 "unclean.leader.election.enable=false",
                 "unclean.leader.election.enable=true")) {
-            s.observe(
-                    setting,
-                    Stream.<ApiMessage>of(
-                                    createTopics(newTopic(s.unknownTopic().name(), setting))
-                                            .setValidateOnly(true),
-                                    replaceConfigs(topic, setting),
-                                    setConfigs(topic, setting))
-                            .map(request -> s.errors(s.call(request)))
-                            .distinct()
-                            .collect(Collectors.joining(", ")));
+            observeAcceptance(s, setting);
         }
     }
 
-    /** Observes the result of a change, and the topic's own settings after it. */
-    private static void change(Scenario s, String label, ConfigResource topic, ApiMessage request) {
-        String result = s.errors(s.call(request));
-        s.awaitEarlierChanges();
+    /** MirrorMaker 2 deletes the settings that have their default, or sets them with {@code use.defaults.from=source}. */
+    static void mirroredDefaults(Scenario s) {
+        String[] settings = KAFKA_DEFAULTS.lines().toArray(String[]::new);
+        ConfigResource topic = configOf(s.topic().name());
         s.observe(
-                label,
-                result + " "
-                        + configs(s, describeConfigs(topic)).stream()
-                                .filter(config -> config.configSource() == ConfigSource.TOPIC_CONFIG.id())
-                                .map(config -> config.name() + '=' + config.value())
-                                .sorted()
-                                .toList());
+                "other defaults",
+                configs(s, describeConfigs(topic)).stream()
+                        .map(config -> config.name() + '=' + config.value())
+                        .filter(setting -> !List.of(settings).contains(setting))
+                        .toList());
+        s.observe(
+                "create", s.errors(s.call(createTopics(newTopic(s.unknownTopic().name(), settings)))));
+        s.observe("set", s.errors(s.call(setConfigs(topic, settings))));
+        observeChange(s, "delete", topic, changeConfigs(topic, OpType.DELETE.id(), settings));
     }
 
     private static List<String> values(Scenario s, ConfigResource resource, String key) {
         return configs(s, describeConfigs(resource, key)).stream()
                 .map(DescribeConfigsResourceResult::value)
                 .toList();
-    }
-
-    private static List<DescribeConfigsResourceResult> configs(Scenario s, DescribeConfigsRequestData request) {
-        return ((DescribeConfigsResponseData) s.call(request)).results().get(0).configs();
     }
 }

@@ -38,6 +38,7 @@ public final class FrameSuite {
     private static final Map<String, Class<?>> SECURED_SUBJECTS = Map.of(
             "topic", TopicScenarios.class,
             "config", ConfigScenarios.class,
+            "compaction", CompactionScenarios.class,
             "groupAdmin", GroupAdminScenarios.class,
             "sasl", SaslScenarios.class,
             "permission", PermissionScenarios.class);

@@ -1,5 +1,7 @@
 package io.argosy.chaos.frames;
 
+import static io.argosy.chaos.frames.AdminRequests.createTopics;
+import static io.argosy.chaos.frames.AdminRequests.newTopic;
 import static io.argosy.chaos.frames.Requests.at;
 import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.metadata;
@@ -185,6 +187,13 @@ final class Scenario implements AutoCloseable {
         Topic topic = createTopic(newName("", "TOPIC"));
         Stream.of(batches).forEach(batch -> given(produce(topic, batch)));
         return topic;
+    }
+
+    /** Creates a topic with these settings, which needs a login. */
+    Topic topicWith(String... settings) {
+        String topicName = newName("", "TOPIC");
+        given(createTopics(newTopic(topicName, settings).setNumPartitions(FrameSuite.PARTITIONS)));
+        return createTopic(topicName);
     }
 
     Topic createTopic(String topicName) {
