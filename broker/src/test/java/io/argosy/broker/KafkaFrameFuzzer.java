@@ -147,7 +147,7 @@ final class KafkaFrameFuzzer {
         return switch (field) {
             case "records" -> MemoryRecords.readableRecords(batch());
             case "metadata", "assignment" -> ByteBuffer.wrap(mutate(new byte[14], 0));
-            case "transactional_id" -> RandomKafkaMessages.Overrides.NULL;
+            case "transactional_id" -> type.isNullable() ? RandomKafkaMessages.Overrides.NULL : NAME;
             case "topic_id" -> topicId;
             case "resource_type" -> (byte) 2;
             case "member_id" -> "";

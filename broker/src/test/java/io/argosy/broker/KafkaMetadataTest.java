@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -30,8 +29,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Sends Metadata, DescribeCluster and FindCoordinator to a follower, or in the ordinary run to the only replica. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -110,21 +107,6 @@ final class KafkaMetadataTest {
         assertThat(batch.coordinators())
                 .extracting(found -> found.key() + found.port())
                 .containsExactly("b" + portOf(leader), "a" + portOf(leader));
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "apache-kafka-java, UNSUPPORTED_VERSION",
-        "confluent-kafka-python, TRANSACTIONAL_ID_AUTHORIZATION_FAILED"
-    })
-    void transactionalIdGetsAnErrorThatTheClientDoesNotRetry(String software, Errors expected) {
-        client.call(new ApiVersionsRequestData().setClientSoftwareName(software).setClientSoftwareVersion("1"), 3);
-
-        FindCoordinatorResponseData response = client.call(
-                new FindCoordinatorRequestData().setKeyType((byte) 1).setKey("tx"), 2);
-
-        assertThat(Errors.forCode(response.errorCode())).isEqualTo(expected);
-        assertThat(response.errorMessage()).contains("transactional.id");
     }
 
     @Test

@@ -61,7 +61,6 @@ final class KafkaPermissionsTest {
             ApiMessageType.SASL_AUTHENTICATE,
             ApiMessageType.DESCRIBE_CLUSTER,
             ApiMessageType.FIND_COORDINATOR,
-            ApiMessageType.INIT_PRODUCER_ID,
             ApiMessageType.CONSUMER_GROUP_HEARTBEAT);
 
     @TempDir
@@ -290,7 +289,7 @@ final class KafkaPermissionsTest {
                 case "name", "topic", "topic_names", "resource_name" ->
                     type.isNullable() && !topicId.equals(Uuid.ZERO_UUID) ? RandomKafkaMessages.Overrides.NULL : topic;
                 case "topic_id" -> topicId;
-                case "group_id", "groups", "groups_names", "key", "coordinator_keys" -> group;
+                case "group_id", "groups", "groups_names", "key", "coordinator_keys", "transactional_id" -> group;
                 case "records" ->
                     MemoryRecords.readableRecords(TestRecordBatch.of("value").bytes());
                 case "member_id" -> "";

@@ -13,6 +13,7 @@ import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.leader.publish.RecordBatchProposer;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
+import io.argosy.broker.leader.publish.TransactionalBatchGuard;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
@@ -272,9 +273,15 @@ public final class LeaderFixture {
                 proposer,
                 topicResolver(proposer, topics, autoCreate, gate(), clock),
                 queues,
+                transactionGuard(),
                 features,
                 clock,
                 random::nextLong);
+    }
+
+    public TransactionalBatchGuard transactionGuard() {
+        var access = new TopicAccessChecker(topics, (caller, action, resource, name) -> true);
+        return new TransactionalBatchGuard(proposer, state.transactions(), access, "g1", () -> true, Runnable::run);
     }
 
     /** Everything that can be read from the queue. */

@@ -99,7 +99,8 @@ final class LogWriteQuotaTest {
             settings.addGrants(grant(USER.name(), GrantedAction.GRANTED_ACTION_MANAGE, resource))
                     .addGrants(grant(USER.name(), GrantedAction.GRANTED_ACTION_SUBSCRIBE, resource));
         }
-        settings.addGrants(grant(USER.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "topic:*"));
+        settings.addGrants(grant(USER.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "topic:*"))
+                .addGrants(grant(USER.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "transaction:*"));
         assertOk(server.adminChannel()
                 .replaceSettings(AccessSettings.replaceRequest(settings.build(), ++settingsVersion))
                 .getStatus());
@@ -142,6 +143,11 @@ final class LogWriteQuotaTest {
                         "UpdateOffset",
                         "OFFSET_COMMIT",
                         "JOIN_GROUP",
+                        "INIT_PRODUCER_ID",
+                        "ADD_PARTITIONS_TO_TXN",
+                        "ADD_OFFSETS_TO_TXN",
+                        "TXN_OFFSET_COMMIT",
+                        "END_TXN",
                         "RecallMessage",
                         "AlterTopic",
                         "CONFIGURE_GROUP");

@@ -118,6 +118,10 @@ public interface GroupCoordinatorApi {
     /** A member's assignment, as the assignor has encoded it. */
     record SyncResult(String protocolType, String protocol, ByteString assignment) {}
 
-    /** @param offsets omits the queues that have no offset or do not exist */
-    record Offsets(Map<QueueName, CommittedOffset> offsets, Map<String, BrokerError> errorsByTopic) {}
+    /**
+     * @param offsets omits the queues that have no offset or do not exist
+     * @param unstable the queues for which an open transaction has staged another offset
+     */
+    record Offsets(
+            Map<QueueName, CommittedOffset> offsets, Map<String, BrokerError> errorsByTopic, Set<QueueName> unstable) {}
 }

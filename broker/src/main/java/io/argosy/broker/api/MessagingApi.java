@@ -15,6 +15,7 @@ public record MessagingApi(
         QueueAssignmentApi assignments,
         GroupMembershipApi members,
         GroupCoordinatorApi groups,
+        ProducerTransactionApi producerTransactions,
         QueueLockApi queueLocks,
         TopicCreator topicCreator,
         DeadLetterWriteApi deadLetters) {}

@@ -1,6 +1,7 @@
 package io.argosy.broker.api;
 
 import io.argosy.broker.state.records.RecordBatchOutcome;
+import io.argosy.broker.state.transaction.TransactionOutcome;
 import java.nio.ByteBuffer;
 
 /**
@@ -9,14 +10,22 @@ import java.nio.ByteBuffer;
  * auto-created.
  */
 public interface RecordBatchPublisher {
-    /** Starts publishing the batches of one request. */
-    Writer openWriter(Caller caller);
+    /**
+     * Starts publishing the batches of one request.
+     *
+     * @param transactionalId the ID that must own the producer ID of each transactional batch; empty if the request has none
+     * @param beginsTransaction whether a transactional batch begins a transaction if none is open (KIP-890)
+     */
+    Writer openWriter(Caller caller, String transactionalId, boolean beginsTransaction);
 
     /** Returns whether the feature level lets a batch restart the sequence of its producer. */
     boolean canRestartSequences();
 
-    /** @param minOffset the offset of the queue's oldest retained message */
-    record Result(RecordBatchOutcome outcome, long minOffset) {}
+    /**
+     * @param minOffset the offset of the queue's oldest retained message
+     * @param cause the reason for the status {@code NO_TRANSACTION}; otherwise {@code DONE}
+     */
+    record Result(RecordBatchOutcome outcome, long minOffset, TransactionOutcome.Status cause) {}
 
     /**
      * Validates batches on the calling thread. They enter the log in call order, and wait while it is overloaded. A batch
@@ -31,7 +40,8 @@ public interface RecordBatchPublisher {
          *
          * <p>An invalid batch is rejected with {@link ErrorCode#MESSAGE_CORRUPTED} (its checksum),
          * {@link ErrorCode#PAYLOAD_TOO_LARGE}, {@link ErrorCode#ILLEGAL_DELIVERY_TIME} (a timestamp) or
-         * {@link ErrorCode#BAD_REQUEST}.
+         * {@link ErrorCode#BAD_REQUEST}. A transactional batch may block on the state store, and needs the permissions of
+         * {@link ProducerTransactionApi}.
          *
          * @param batch must not change until {@link #flush} returns
          * @param restartsSequence whether the batch is stored even if earlier batches of its producer are missing

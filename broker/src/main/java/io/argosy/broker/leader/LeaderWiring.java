@@ -19,6 +19,7 @@ import io.argosy.broker.leader.consume.ProgressLog;
 import io.argosy.broker.leader.consume.RecordReadService;
 import io.argosy.broker.leader.consume.RestoredOffsetGuard;
 import io.argosy.broker.leader.coordinator.GroupCoordinator;
+import io.argosy.broker.leader.coordinator.ProducerTransactionCoordinator;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
@@ -37,6 +38,7 @@ import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.leader.publish.RecordBatchProposer;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
+import io.argosy.broker.leader.publish.TransactionalBatchGuard;
 import io.argosy.broker.leader.remoting.ProducerTopicCreator;
 import io.argosy.broker.leader.remoting.QueueLockTable;
 import io.argosy.broker.leader.remoting.RemotingDeadLetterWriter;
@@ -163,6 +165,7 @@ public final class LeaderWiring {
     private final DeletedResourcePurger purger;
     private final QueueAssignmentCoordinator assignmentCoordinator;
     private final GroupCoordinator groupCoordinator;
+    private final ProducerTransactionCoordinator transactionCoordinator;
     private final BatchReader batchReader;
     private final MessagingApi api;
     private volatile Optional<BrokerGroupCluster> brokerGroups = Optional.empty();
@@ -234,14 +237,22 @@ public final class LeaderWiring {
         service.setRestoreGuard(new RestoredOffsetGuard(state, metadataReplicator, clock));
         noEffectExplainer = new NoEffectCommandExplainer(
                 clients, remotingGroupCoordinator.registry(), state.consumerGroups(), consumeModes);
+        var progressLog = new ProgressLog(service);
         groupCoordinator = new GroupCoordinator(
-                new ProgressLog(service),
+                progressLog,
                 state.features(),
                 state.restores().points(),
+                state.transactions(),
                 clients,
                 noEffectExplainer::onUsedOnlyByKafkaConsumers,
                 noEffectExplainer::mayHaveNonKafkaConsumers);
         service.setKafkaGroups(groupCoordinator);
+        transactionCoordinator = new ProducerTransactionCoordinator(
+                groupCoordinator,
+                progressLog.dependencies(),
+                state.transactions(),
+                state.features(),
+                dependencies.randomLongs);
         state.consumerGroups()
                 .setReadByKafka((group, topicId) -> consumeModes.isKafka(group)
                         || groupCoordinator.isConsuming(group, state.topics().nameOf(topicId)));
@@ -352,7 +363,19 @@ public final class LeaderWiring {
                 new MessagePublisher(proposer, topicResolver, delays, clock),
                 new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
                 new RecordBatchProposer(
-                        proposer, topicResolver, state.queues(), state.features(), clock, dependencies.randomLongs),
+                        proposer,
+                        topicResolver,
+                        state.queues(),
+                        new TransactionalBatchGuard(
+                                proposer,
+                                state.transactions(),
+                                topicAccess,
+                                dependencies.group,
+                                groupCoordinator::isCoordinatingBrokerGroup,
+                                dependencies.executors.workers()),
+                        state.features(),
+                        clock,
+                        dependencies.randomLongs),
                 new AtomicSendPublisher(proposer, topicResolver, state.features(), service.ackClaimer(), clock),
                 new DelayedMessageRecaller(proposer, topicAccess, delays, clock),
                 new EndTransactionProcessor(transactionResolver, topicAccess),
@@ -370,6 +393,7 @@ public final class LeaderWiring {
                 assignments(),
                 members(),
                 groupCoordinator,
+                transactionCoordinator,
                 new QueueLockTable(topicAccess, leadership, dependencies.timers, remotingGroupCoordinator.registry()),
                 new ProducerTopicCreator(topicResolver),
                 new RemotingDeadLetterWriter(
@@ -427,7 +451,7 @@ public final class LeaderWiring {
     }
 
     /**
-     * Runs the leader's periodic tasks. They raise the cluster's feature level, expire idle consumer groups, purge
+     * Runs the leader's periodic tasks. They raise the cluster's feature level, expire idle consumer groups and Kafka transactions, purge
      * deleted resources after their waiting period, and replicate metadata about connected consumers. The maintenance
      * thread calls this twice a second.
      *
@@ -436,6 +460,7 @@ public final class LeaderWiring {
     public void runPeriodicTasks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         featureLevelComponents.upgrader().pollAndUpgradeIfDue(featureLevel);
         consumerGroupExpiry.check();
+        transactionCoordinator.abortExpired(dependencies.nanoClock.getAsLong());
         brokerGroups.ifPresent(BrokerGroupCluster::poll);
         purger.purgeExpired();
         orphanedMessageCanceler.continueScan();
@@ -498,6 +523,10 @@ public final class LeaderWiring {
 
     public GroupCoordinator groupCoordinator() {
         return groupCoordinator;
+    }
+
+    public ProducerTransactionCoordinator transactionCoordinator() {
+        return transactionCoordinator;
     }
 
     public MetadataLeader metadata() {

@@ -11,6 +11,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -75,14 +76,18 @@ public final class ProgressLog {
             return;
         }
         offsets.forEach(service.replicator()::enqueue);
-        for (GroupQueueKey queue : offsets.keySet()) {
-            // Former consumers that acknowledged single messages may have left their position in memory.
+        unloadPositions(offsets.keySet());
+        service.runAfterProgressCommitted(request, action);
+    }
+
+    /** Drops the positions that former consumers, which acknowledged single messages, have left in memory. */
+    public void unloadPositions(Set<GroupQueueKey> queues) {
+        for (GroupQueueKey queue : queues) {
             GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
             if (service.term().isLoaded(key)) {
                 service.term().reopen(key);
             }
         }
-        service.runAfterProgressCommitted(request, action);
     }
 
     /** Makes retention count the consumer group for the topic, without giving it an offset to resume at. */

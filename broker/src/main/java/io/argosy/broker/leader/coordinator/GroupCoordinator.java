@@ -19,6 +19,7 @@ import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.ProducerTransactionApi;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ClusterView;
@@ -30,6 +31,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.LogWriteMeter;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
@@ -44,6 +46,8 @@ import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.StoreGeneration;
 import io.argosy.broker.state.restore.RestorePoints;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.raft.Membership;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AccessPermission.Action;
@@ -54,6 +58,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -115,6 +120,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             ProgressLog progress,
             FeatureLevel features,
             RestorePoints restorePoints,
+            ProducerTransactionTable transactions,
             ClientRegistry clients,
             BiConsumer<String, String> onUsed,
             Predicate<String> mayHaveOtherConsumers) {
@@ -124,7 +130,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         this.clients = clients;
         this.onUsed = onUsed;
         this.reconnecting = new ReconnectingConsumers(progress, mayHaveOtherConsumers);
-        this.groupOffsets = new GroupOffsets(dependencies.topicAccess(), dependencies.groupTable(), restorePoints);
+        this.groupOffsets =
+                new GroupOffsets(dependencies.topicAccess(), dependencies.groupTable(), restorePoints, transactions);
         this.host = new OffsetHost(this, clients);
     }
 
@@ -262,13 +269,91 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             Optional<String> memberId,
             Map<QueueName, CommittedOffset> offsets,
             Completion<Map<QueueName, BrokerError>> completion) {
+        GroupOffsets.CheckedCommit commit = admitOffsets(caller, group, memberId, offsets);
+        progress.commit(commit.offsets(), completion, () -> completion.complete(commit.errors()));
+    }
+
+    /**
+     * Checks the offsets of a transaction, and passes them on when earlier changes are applied. The action must propose them at
+     * once, so that they precede the next generation, whose members would otherwise read the older offsets. Thread-safe.
+     */
+    void admitStagedOffsets(
+            Caller caller,
+            Membership membership,
+            Map<QueueName, CommittedOffset> offsets,
+            GroupCompletion<?> completion,
+            Consumer<GroupOffsets.CheckedCommit> action) {
+        String name = membership.group();
+        serve(caller, name, completion, group -> {
+            checkUndoneMember(caller, membership, group);
+            Optional<String> memberId = group.admitTransactionalCommit(membership)
+                    ? Optional.of(membership.member().memberId())
+                    : Optional.empty();
+            var errors = transactionErrors(caller, Use.ACKNOWLEDGE, offsets.keySet());
+            Map<QueueName, CommittedOffset> local = new LinkedHashMap<>(offsets);
+            local.keySet().removeAll(errors.keySet());
+            GroupOffsets.CheckedCommit commit = admitOffsets(caller, name, memberId, local);
+            commit.errors().putAll(errors);
+            progress.chargeCommit(caller, name, local);
+            progress.unloadPositions(commit.offsets().keySet());
+            progress.onCommit(earlier -> {
+                if (earlier.isDone()) {
+                    action.accept(commit);
+                } else {
+                    earlier.failRequest(completion);
+                }
+            });
+        });
+    }
+
+    /** Returns why a transaction cannot use these queues. It is limited to this broker group. Thread-safe. */
+    Map<QueueName, BrokerError> transactionErrors(Caller caller, Use use, Set<QueueName> queues) {
+        ClusterView view = clusterView();
+        Map<String, Optional<BrokerError>> byTopic = new HashMap<>();
+        Map<QueueName, BrokerError> errors = new HashMap<>();
+        BrokerError unknown = GroupOffsets.noSuchQueue();
+        for (QueueName queue : queues) {
+            Optional<TopicView> topic = dependencies.topics().topic(queue.topic());
+            byTopic.computeIfAbsent(
+                            queue.topic(),
+                            name -> groupOffsets
+                                    .rejection(caller, use, name)
+                                    .or(() -> foreignTopicError(name, view.locate(name, topic))))
+                    .or(() -> topic.isPresent() && topic.get().hasQueue(queue.queueId())
+                            ? Optional.empty()
+                            : Optional.of(unknown))
+                    .ifPresent(error -> errors.put(queue, error));
+        }
+        return errors;
+    }
+
+    private static Optional<BrokerError> foreignTopicError(String topic, ClusterView.Location location) {
+        return location.error()
+                .or(() -> location.peer()
+                        .map(peer -> ProducerTransactionApi.foreignTopicError(
+                                topic, peer.listing().name())));
+    }
+
+    private ClusterView clusterView() {
+        return Optional.ofNullable(cluster).map(BrokerGroupCluster::view).orElse(ClusterView.ALONE);
+    }
+
+    /** Returns whether this broker group coordinates consumer groups and transactions. Thread-safe. */
+    public boolean isCoordinatingBrokerGroup() {
+        BrokerGroupCluster others = cluster;
+        return (others == null || !others.hasRestoredDirectory())
+                && dependencies.groupTable().coordinatorEpoch() != NO_EPOCH;
+    }
+
+    private GroupOffsets.CheckedCommit admitOffsets(
+            Caller caller, String group, Optional<String> memberId, Map<QueueName, CommittedOffset> offsets) {
         GroupOffsets.CheckedCommit commit = groupOffsets.check(caller, group, offsets);
         if (!topicsOf(group).containsAll(commit.topics())) {
             admit(caller, group, withoutSubscribed(group, commit.topics()), Reason.UNKNOWN_MEMBER);
         }
         memberId.ifPresent(
                 id -> clients.recordReceived(ClientKey.of(caller.identity(), id), countConsumed(commit.offsets())));
-        progress.commit(commit.offsets(), completion, () -> completion.complete(commit.errors()));
+        return commit;
     }
 
     private int countConsumed(Map<GroupQueueKey, CommittedOffset> offsets) {
@@ -558,8 +643,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         GroupGeneration generation = host.groups().contains(group)
                 ? host.generation(group)
                 : dependencies.groupTable().generation(group);
-        ClusterView view =
-                Optional.ofNullable(cluster).map(BrokerGroupCluster::view).orElse(ClusterView.ALONE);
+        ClusterView view = clusterView();
         List<Assignment> assignments = new ArrayList<>();
         for (Member member : generation.members()) {
             Map<String, BitSet> queues = ConsumerEncoding.assignedQueues(

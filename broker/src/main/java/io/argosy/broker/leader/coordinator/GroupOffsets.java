@@ -12,10 +12,12 @@ import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.restore.RestorePoints;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -23,7 +25,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Validates and looks up the offsets of Kafka consumer groups. Thread-safe. */
-record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table, RestorePoints restorePoints) {
+record GroupOffsets(
+        TopicAccessChecker access,
+        ConsumerGroupTable table,
+        RestorePoints restorePoints,
+        ProducerTransactionTable transactions) {
     static final int METADATA_CHARS_MAX = 4096;
 
     /** Metadata is kept on disk, so only this limit bounds the memory of a lookup. */
@@ -52,12 +58,16 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table, Restore
 
     /** May block on the state store. */
     void lookUp(Caller caller, String group, Optional<Set<QueueName>> queues, Completion<Offsets> completion) {
-        Offsets found = new Offsets(new LinkedHashMap<>(), new HashMap<>());
+        Offsets found = new Offsets(new LinkedHashMap<>(), new HashMap<>(), new HashSet<>());
         long metadataChars = 0;
         var offsets = table.kafkaOffsets(group);
         for (QueueName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
-            Optional<CommittedOffset> offset = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic())
-                    .flatMap(key -> offsets.apply(key).map(stored -> inCurrentEpoch(key, stored)));
+            Optional<GroupQueueKey> resolved = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic());
+            if (resolved.filter(transactions::hasStagedOffset).isPresent()) {
+                found.unstable().add(queue);
+            }
+            Optional<CommittedOffset> offset =
+                    resolved.flatMap(key -> offsets.apply(key).map(stored -> inCurrentEpoch(key, stored)));
             if (offset.isPresent()) {
                 found.offsets().put(queue, offset.get());
                 metadataChars += offset.get().metadata().length();
@@ -100,9 +110,8 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table, Restore
                 "the metadata of an offset must not exceed " + METADATA_CHARS_MAX + " characters");
     }
 
-    private static BrokerError noSuchQueue() {
-        return new BrokerError(
-                ErrorCode.TOPIC_NOT_FOUND, "an offset was committed for a queue that its topic does not have");
+    static BrokerError noSuchQueue() {
+        return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the request names a queue that its topic does not have");
     }
 
     boolean mayRead(Caller caller, String topic) {

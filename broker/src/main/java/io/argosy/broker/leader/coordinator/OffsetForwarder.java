@@ -26,6 +26,7 @@ import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +112,8 @@ final class OffsetForwarder {
                 caller,
                 group,
                 withoutOffsets(queues.stream().flatMap(Set::stream)));
-        var own = ResultCompletion.ofLookup();
+        Set<QueueName> unstable = new HashSet<>();
+        var own = ResultCompletion.ofLookup(unstable::addAll);
         local.accept(queues.map(named -> division.local.keySet()), own);
         division.parts.add(own.result().thenApply(result -> served(view, caller, Optional.empty(), result)));
         if (queues.isEmpty()) {
@@ -124,7 +126,7 @@ final class OffsetForwarder {
             }
         }
         complete(division.forward(), completion, result -> {
-            Offsets found = new Offsets(result.offsets(), new HashMap<>());
+            Offsets found = new Offsets(result.offsets(), new HashMap<>(), unstable);
             result.errors().forEach((queue, error) -> found.errorsByTopic().put(queue.topic(), error));
             return found;
         });

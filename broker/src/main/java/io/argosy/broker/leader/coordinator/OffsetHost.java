@@ -100,7 +100,7 @@ final class OffsetHost {
                 return completion.result();
             }
             case LOOK_UP, LOOK_UP_ALL -> {
-                var completion = ResultCompletion.ofLookup();
+                var completion = ResultCompletion.ofLookup(unstable -> {});
                 local.lookUpHere(
                         caller,
                         group,

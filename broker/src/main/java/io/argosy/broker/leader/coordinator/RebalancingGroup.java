@@ -347,12 +347,26 @@ final class RebalancingGroup {
         if (membership.generation() < 0 && members.isEmpty()) {
             return false;
         }
+        requireGeneration(membership);
+        rejectDuring(Phase.ASSIGNING);
+        return true;
+    }
+
+    /** Like {@link #admitCommit}. A producer may omit the member, and cannot retry during a rebalance. */
+    boolean admitTransactionalCommit(Membership membership) {
+        if (membership.generation() < 0
+                && (members.isEmpty() || membership.member().equals(new MemberName("", "")))) {
+            return false;
+        }
+        requireGeneration(membership);
+        return true;
+    }
+
+    private void requireGeneration(Membership membership) {
         if (generation == 0) {
             throw error(Reason.STALE_GENERATION, "has no generation: join it first");
         }
         renewSession(membership);
-        rejectDuring(Phase.ASSIGNING);
-        return true;
     }
 
     void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion) {

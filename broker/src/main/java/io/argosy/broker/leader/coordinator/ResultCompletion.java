@@ -7,7 +7,9 @@ import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -18,14 +20,15 @@ record ResultCompletion<R>(CompletableFuture<Result> result, Function<R, Result>
         return new ResultCompletion<>(new CompletableFuture<>(), errors -> Result.of(Map.of(), errors));
     }
 
-    static ResultCompletion<Offsets> ofLookup() {
-        return new ResultCompletion<>(
-                new CompletableFuture<>(),
-                found -> Result.of(
-                        found.offsets(),
-                        found.errorsByTopic().entrySet().stream()
-                                .collect(Collectors.toMap(
-                                        error -> new QueueName(error.getKey(), 0), Map.Entry::getValue))));
+    /** @param unstable gets the queues with staged offsets, which only the coordinator's broker group has */
+    static ResultCompletion<Offsets> ofLookup(Consumer<Set<QueueName>> unstable) {
+        return new ResultCompletion<>(new CompletableFuture<>(), found -> {
+            unstable.accept(found.unstable());
+            return Result.of(
+                    found.offsets(),
+                    found.errorsByTopic().entrySet().stream()
+                            .collect(Collectors.toMap(error -> new QueueName(error.getKey(), 0), Map.Entry::getValue)));
+        });
     }
 
     @Override

@@ -20,6 +20,8 @@
  *
  * <p>One broker group coordinates all consumer groups of a cluster. Offsets stay with their topic, so
  * {@code OffsetForwarder} sends commits and lookups to the {@code OffsetHost} of other broker groups.
+ *
+ * <p>The same leader coordinates the transactions of Kafka producers, with {@code ProducerTransactionCoordinator}.
  */
 @NullMarked
 package io.argosy.broker.leader.coordinator;

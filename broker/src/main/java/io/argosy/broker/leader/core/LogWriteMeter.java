@@ -20,7 +20,7 @@ public interface LogWriteMeter {
 
     /** A request waits only for earlier writes of its own kind, so that a large write of another kind cannot time it out. */
     enum Kind {
-        /** Commits, lease changes, recalls and consumer metadata. */
+        /** Commits, lease changes, recalls, consumer metadata and the steps of Kafka transactions. */
         PROGRESS,
         /** The members and assignments of Kafka consumer groups, which delay joins. */
         GENERATIONS,
@@ -36,6 +36,11 @@ public interface LogWriteMeter {
     }
 
     void charge(String user, Kind kind, long bytes);
+
+    /** Charges one step of a Kafka transaction, whose fields take about as much as a second small entry. */
+    default void chargeTransactionStep(String user, String transactionalId) {
+        charge(user, Kind.PROGRESS, ENTRY_BYTES + entryBytes(transactionalId));
+    }
 
     /**
      * Charges the offsets of a commit that are not ordinary.

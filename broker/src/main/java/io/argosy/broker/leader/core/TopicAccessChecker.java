@@ -126,6 +126,21 @@ public record TopicAccessChecker(
         });
     }
 
+    /** Throws unless the ID is valid and the caller may use it. A denial has its own code, unlike that of a topic. */
+    public void authorizeTransactionalId(Caller caller, String id) {
+        ResourceNames.transactionalIdError(id).ifPresent(problem -> {
+            throw new BrokerError(ErrorCode.BAD_REQUEST, problem);
+        });
+        try {
+            authorizer.require(caller, Action.PUBLISH, Resource.TRANSACTION, id);
+        } catch (BrokerError error) {
+            ErrorCode code = error.retriableIfTemporary().code();
+            throw code == ErrorCode.FORBIDDEN || code == ErrorCode.UNAUTHORIZED
+                    ? new BrokerError(ErrorCode.INVALID_TRANSACTION_ID, error.text())
+                    : error;
+        }
+    }
+
     public Optional<BrokerError> reserveQuota(Supplier<AuthenticationResult> identity, Resource resource, String name) {
         return authorizer.reserveQuota(identity, resource, name);
     }

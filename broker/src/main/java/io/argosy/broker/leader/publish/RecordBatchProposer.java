@@ -13,6 +13,7 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RecordBatchPublisher;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.publish.TransactionalBatchGuard.Admission;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
@@ -21,8 +22,11 @@ import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.queue.RecordBatchApplier.Outcomes;
 import io.argosy.broker.state.records.InvalidBatchException;
 import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordBatchOutcome;
 import io.argosy.broker.state.records.RecordBatchValidator;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.transaction.TransactionCommand.Claim;
+import io.argosy.broker.state.transaction.TransactionOutcome;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -30,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes Kafka record batches on the leader. It validates each batch and proposes its bytes to the Raft log. It knows
@@ -39,13 +44,14 @@ public record RecordBatchProposer(
         CommandProposer proposer,
         PublishTopicResolver topics,
         QueueOffsetRanges queues,
+        TransactionalBatchGuard transactions,
         FeatureLevel features,
         InstantSource clock,
         LongSupplier randomLongs)
         implements RecordBatchPublisher {
     @Override
-    public Writer openWriter(Caller caller) {
-        return new RequestWriter(caller);
+    public Writer openWriter(Caller caller, String transactionalId, boolean beginsTransaction) {
+        return new RequestWriter(caller, transactionalId, beginsTransaction);
     }
 
     @Override
@@ -53,11 +59,17 @@ public record RecordBatchProposer(
         return features.isOn(Feature.SEQUENCE_RESTARTS);
     }
 
-    private record Waiter(int queueId, Completion<Result> completion) {}
+    /** @param claim null unless the batch is transactional */
+    private record Waiter(
+            int queueId,
+            Completion<Result> completion,
+            @Nullable Claim claim) {}
 
     /** Combines consecutive small batches of one topic into one log entry (ADR 40). */
     private final class RequestWriter implements Writer {
         private final Caller caller;
+        private final String transactionalId;
+        private boolean mayBegin;
         private final long userHash;
         private final long timestampMillis = clock.millis();
         private final RecordBatchValidator validator;
@@ -69,8 +81,10 @@ public record RecordBatchProposer(
         private final List<Waiter> waiters = new ArrayList<>();
         private long bufferedBytes;
 
-        RequestWriter(Caller caller) {
+        RequestWriter(Caller caller, String transactionalId, boolean beginsTransaction) {
             this.caller = caller;
+            this.transactionalId = transactionalId;
+            this.mayBegin = beginsTransaction;
             this.userHash = PublishRecords.hashOfUser(caller.identity().user());
             this.validator = new RecordBatchValidator(REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis);
         }
@@ -99,19 +113,26 @@ public record RecordBatchProposer(
             if (!(selected instanceof Outcome.Done<TopicView> found)) {
                 selected.failRequest(completion);
             } else if (found.result().hasQueue(queue.queueId())) {
-                add(found.result(), batch, restartsSequence, new Waiter(queue.queueId(), completion));
+                add(found.result(), batch, restartsSequence, queue.queueId(), completion);
             } else {
                 completion.reject(ErrorCode.TOPIC_NOT_FOUND, "topic " + topicName + " has no queue " + queue.queueId());
             }
         }
 
-        private void add(TopicView to, ByteBuffer bytes, boolean restartsSequence, Waiter waiter) {
+        private void add(
+                TopicView to, ByteBuffer bytes, boolean restartsSequence, int queueId, Completion<Result> completion) {
             long decompressedBefore = decompressedBytes();
             RecordBatch batch;
             try {
                 batch = validator.validate(bytes, to.isCompacted());
             } catch (InvalidBatchException e) {
-                waiter.completion.reject(errorCodeOf(e), e.text());
+                completion.reject(errorCodeOf(e), e.text());
+                return;
+            }
+            Claim claim = batch.isTransactional()
+                    ? new Claim(transactionalId, batch.producerId(), batch.producerEpoch())
+                    : null;
+            if (claim != null && !joinTransaction(claim, completion)) {
                 return;
             }
             if (!validator.lastBatchHasKeys() && features.isOn(Feature.KEYLESS_BATCH_MARKS)) {
@@ -120,11 +141,12 @@ public record RecordBatchProposer(
             var part = new PublishRecords(
                     timestampMillis,
                     to.topicId(),
-                    waiter.queueId,
+                    queueId,
                     userHash,
                     randomLongs.getAsLong(),
                     batch,
-                    restartsSequence);
+                    // A transaction must not commit without its missing batches.
+                    restartsSequence && claim == null);
             // Counting the decompressed size also limits the number of records in a combined entry.
             long partBytes = Math.max(part.sizeBytes(), decompressedBytes() - decompressedBefore);
             boolean alone = partBytes > COMBINABLE_BATCH_BYTES_MAX;
@@ -132,11 +154,20 @@ public record RecordBatchProposer(
                 flush();
             }
             parts.add(part);
-            waiters.add(waiter);
+            waiters.add(new Waiter(queueId, completion, claim));
             bufferedBytes += partBytes;
             if (alone) {
                 flush();
             }
+        }
+
+        private boolean joinTransaction(Claim claim, Completion<Result> completion) {
+            Admission admission = transactions.admit(caller, claim, topicName, completion);
+            if (admission == Admission.NOT_OPEN && mayBegin) {
+                mayBegin = false;
+                transactions.begin(caller, claim, timestampMillis, completion::isCancelled);
+            }
+            return admission != Admission.REJECTED;
         }
 
         @Override
@@ -196,11 +227,20 @@ public record RecordBatchProposer(
                 outcome -> respond.accept(outcome.then(applied -> {
                     List<Result> results = new ArrayList<>(waiters.size());
                     for (int i = 0; i < waiters.size(); i++) {
-                        results.add(
-                                new Result(applied.parts().get(i), queues.minOffset(topicId, waiters.get(i).queueId)));
+                        results.add(resultOf(
+                                topicId, waiters.get(i), applied.parts().get(i)));
                     }
                     return new Outcome.Done<>(results);
                 })));
+    }
+
+    private Result resultOf(int topicId, Waiter waiter, RecordBatchOutcome outcome) {
+        return new Result(
+                outcome,
+                queues.minOffset(topicId, waiter.queueId),
+                waiter.claim != null && outcome.status() == RecordBatchOutcome.Status.NO_TRANSACTION
+                        ? transactions.causeOfRejection(waiter.claim)
+                        : TransactionOutcome.Status.DONE);
     }
 
     private static ErrorCode errorCodeOf(InvalidBatchException invalid) {

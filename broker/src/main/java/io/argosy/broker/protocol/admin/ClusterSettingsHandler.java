@@ -17,6 +17,7 @@ import io.argosy.proto.v1.ListMissingRightsResponse;
 import io.argosy.proto.v1.MissingRight;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.ReplaceSettingsResponse;
+import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.ClusterSettingsValidator;
@@ -174,8 +175,12 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
     }
 
     private static boolean rejectIfUnsupportedName(Grant grant, AdminCall<?> call) {
-        return AccessTable.toPermission(grant)
-                .filter(permission -> permission.resource() == Resource.GROUP
+        Optional<AccessPermission> granted = AccessTable.toPermission(grant);
+        if (granted.filter(permission -> permission.resource() == Resource.TRANSACTION)
+                .isPresent()) {
+            return call.rejectIfDisabled(Feature.KAFKA_TRANSACTIONS);
+        }
+        return granted.filter(permission -> permission.resource() == Resource.GROUP
                         && !permission.name().isEmpty())
                 .map(permission -> call.rejectIfUnsupportedGroupName(permission.name()))
                 .orElseGet(() -> call.rejectIfUnsupportedName(grant.getResource()));

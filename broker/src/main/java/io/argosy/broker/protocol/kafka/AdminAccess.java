@@ -115,6 +115,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         KafkaError error = switch (resource) {
             case TOPIC -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
             case GROUP -> KafkaError.GROUP_AUTHORIZATION_FAILED;
+            case TRANSACTION -> KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             case CLUSTER -> KafkaError.CLUSTER_AUTHORIZATION_FAILED;
         };
         var rejection = new AdminRejection(error, reason);
@@ -135,6 +136,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         return switch (resource) {
             case CLUSTER -> IDEMPOTENT_WRITE | (describes ? DESCRIBE | DESCRIBE_CONFIGS : 0);
             case GROUP -> read | (describes ? DESCRIBE : 0) | (manages ? DELETE : 0);
+            case TRANSACTION -> (allows(call, Action.PUBLISH, resource, name) ? WRITE : 0) | (describes ? DESCRIBE : 0);
             case TOPIC ->
                 read
                         | (allows(call, Action.PUBLISH, resource, name) ? WRITE : 0)

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.kafka;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The messages that list the supported APIs and their versions. */
 final class ApiVersions {
@@ -15,7 +16,11 @@ final class ApiVersions {
     record Response(
             KafkaError errorCode,
             List<VersionRange> apiKeys,
-            @Wire(since = 1) int throttleTimeMs) {}
+            @Wire(since = 1) int throttleTimeMs,
+            @Wire(since = 3, tag = 1) @Nullable Long finalizedFeaturesEpoch,
+            @Wire(since = 3, tag = 2) List<FinalizedFeature> finalizedFeatures) {}
+
+    record FinalizedFeature(String name, short maxVersionLevel, short minVersionLevel) {}
 
     record VersionRange(short apiKey, short minVersion, short maxVersion) {}
 }

@@ -3,22 +3,33 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.GroupCompletion;
 import io.argosy.broker.api.GroupError;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Encodes the outcome of a request to the group coordinator. Every temporary fault is NOT_COORDINATOR, the only code
- * that all clients retry in all six requests.
+ * Encodes the outcome of a request to the group or transaction coordinator. Every temporary fault is NOT_COORDINATOR, the only code
+ * that all clients retry in all these requests.
  */
 final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
     private final KafkaCall<R> call;
-    private final Function<T, R> success;
+    private final Consumer<T> success;
     private final Function<KafkaError, R> failure;
     private volatile boolean endedEarly;
 
     CoordinatorCompletion(KafkaCall<R> call, Function<T, R> success, Function<KafkaError, R> failure) {
+        this(failure, call, result -> call.respond(success.apply(result)));
+    }
+
+    private CoordinatorCompletion(Function<KafkaError, R> failure, KafkaCall<R> call, Consumer<T> success) {
         this.call = call;
         this.success = success;
         this.failure = failure;
+    }
+
+    /** Returns the completion of a step after which the action continues the request. */
+    static <T, R> CoordinatorCompletion<T, R> ofFirstStep(
+            KafkaCall<R> call, Consumer<T> next, Function<KafkaError, R> failure) {
+        return new CoordinatorCompletion<>(failure, call, next);
     }
 
     /** Ends a request that waits for other members when its connection begins to close. It then counts as cancelled. */
@@ -31,7 +42,7 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
 
     @Override
     public void complete(T result) {
-        call.respond(success.apply(result));
+        success.accept(result);
     }
 
     @Override
@@ -56,6 +67,8 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
     @Override
     public void reject(BrokerError error) {
         KafkaError code = switch (error.retriableIfTemporary().code()) {
+            case INVALID_TRANSACTION_ID -> KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case BAD_REQUEST -> KafkaError.INVALID_REQUEST;
             case ILLEGAL_CONSUMER_GROUP -> KafkaError.INVALID_GROUP_ID;
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.GROUP_AUTHORIZATION_FAILED;
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;

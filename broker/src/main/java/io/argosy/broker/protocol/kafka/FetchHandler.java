@@ -25,8 +25,8 @@ import java.util.Optional;
 
 /**
  * Handles one Fetch request. Each batch is copied once, from the log's cache or read buffer into a network buffer. Session
- * ID 0 declines a fetch session, so every request names all its partitions. Both isolation levels read the same records,
- * because a message gets its offset only when its transaction commits.
+ * ID 0 declines a fetch session, so every request names all its partitions. The list of aborted transactions is always
+ * empty, because the reader skips aborted records at both isolation levels (ADR 88).
  */
 final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implements RecordReader.Sink {
     private static final int RESPONSE_BYTES_MAX = 8 << 20;
@@ -44,7 +44,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
     private static final int OPEN_SESSION_EPOCH = 0;
     private static final int NO_SESSION_EPOCH = -1;
-    private static final byte READ_COMMITTED = 1;
+    static final byte READ_COMMITTED = 1;
     private static final int NONE = -1;
 
     private final Fetch.Request request;

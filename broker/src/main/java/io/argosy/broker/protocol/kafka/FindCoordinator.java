@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that locate the coordinator of a consumer group. */
+/** The messages that locate the coordinator of a consumer group or a transactional ID. */
 final class FindCoordinator {
     static final KafkaApi<Request, Response> API = new KafkaApi<>(10, 0, 4, 3, Request.class, Response.class);
 

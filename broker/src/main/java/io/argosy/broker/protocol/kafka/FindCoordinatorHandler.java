@@ -1,14 +1,16 @@
 package io.argosy.broker.protocol.kafka;
 
 import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ProducerTransactionApi;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles FindCoordinator. One leader coordinates every consumer group, and checks the group's name and permissions when
+ * Handles FindCoordinator. One leader coordinates every consumer group and transactional ID, and checks the name and permissions when
  * the client uses it.
  */
-record FindCoordinatorHandler(ClusterMetadataApi metadata)
+record FindCoordinatorHandler(ClusterMetadataApi metadata, ProducerTransactionApi transactions)
         implements KafkaHandler<FindCoordinator.Request, FindCoordinator.Response> {
     private static final byte CONSUMER_GROUP = 0;
     private static final byte TRANSACTION = 1;
@@ -16,27 +18,23 @@ record FindCoordinatorHandler(ClusterMetadataApi metadata)
 
     @Override
     public void handle(FindCoordinator.Request request, KafkaCall<FindCoordinator.Response> call) {
-        switch (request.keyType()) {
-            case CONSUMER_GROUP ->
-                call.respondWhenDone(
-                        metadata.describeCluster(),
-                        cluster -> cluster.coordinator()
-                                .map(node -> response(request, node, KafkaError.NONE, null))
-                                .orElseGet(
-                                        () -> rejection(
-                                                request,
-                                                call,
-                                                KafkaError.COORDINATOR_NOT_AVAILABLE,
-                                                "the broker group that coordinates consumer groups is unavailable; try again")));
-            case TRANSACTION ->
-                call.respond(rejection(
-                        request,
-                        call,
-                        transactionError(call),
-                        "Argosy does not support Kafka transactions; remove transactional.id"));
-            default ->
-                call.respond(rejection(
-                        request, call, KafkaError.INVALID_REQUEST, "unknown coordinator type " + request.keyType()));
+        Optional<String> disabled = request.keyType() == TRANSACTION ? transactions.disabledReason() : Optional.empty();
+        if (request.keyType() != CONSUMER_GROUP && request.keyType() != TRANSACTION) {
+            call.respond(rejection(
+                    request, call, KafkaError.INVALID_REQUEST, "unknown coordinator type " + request.keyType()));
+        } else if (disabled.isPresent()) {
+            call.respond(rejection(
+                    request, call, transactionError(call), "transactional.id cannot be used yet: " + disabled.get()));
+        } else {
+            call.respondWhenDone(
+                    metadata.describeCluster(),
+                    cluster -> cluster.coordinator()
+                            .map(node -> response(request, node, KafkaError.NONE, null))
+                            .orElseGet(() -> rejection(
+                                    request,
+                                    call,
+                                    KafkaError.COORDINATOR_NOT_AVAILABLE,
+                                    "the broker group that coordinates consumer groups is unavailable; try again")));
         }
     }
 

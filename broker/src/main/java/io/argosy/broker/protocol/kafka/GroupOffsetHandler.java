@@ -80,7 +80,7 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
         return error == null ? KafkaError.NONE : call.rejected(codeOf(error), error.text());
     }
 
-    private static KafkaError codeOf(BrokerError error) {
+    static KafkaError codeOf(BrokerError error) {
         return switch (error.retriableIfTemporary().code()) {
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
@@ -106,9 +106,10 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
                         found -> fetched(
                                 queues.orElse(found.offsets().keySet()),
                                 found.offsets(),
+                                request.requireStable() ? found.unstable() : Set.of(),
                                 topic -> lookupError(call, found, topic),
                                 requestError(found)),
-                        error -> fetched(queues.orElse(Set.of()), Map.of(), topic -> error, error)));
+                        error -> fetched(queues.orElse(Set.of()), Map.of(), Set.of(), topic -> error, error)));
     }
 
     /** The Java client retries these codes only as the error of the whole request. */
@@ -132,11 +133,12 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
     private static OffsetFetch.Response fetched(
             Set<QueueName> queues,
             Map<QueueName, CommittedOffset> offsets,
+            Set<QueueName> unstable,
             Function<String, KafkaError> topicErrors,
             KafkaError error) {
         Map<String, OffsetFetch.ResponseTopic> topics = new LinkedHashMap<>();
         for (QueueName queue : queues) {
-            CommittedOffset offset = offsets.getOrDefault(queue, NO_OFFSET);
+            CommittedOffset offset = unstable.contains(queue) ? NO_OFFSET : offsets.getOrDefault(queue, NO_OFFSET);
             topics.computeIfAbsent(queue.topic(), name -> new OffsetFetch.ResponseTopic(name, new ArrayList<>()))
                     .partitions()
                     .add(new OffsetFetch.ResponsePartition(
@@ -144,7 +146,9 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
                             offset.offset(),
                             offset.epoch(),
                             offset.metadata(),
-                            topicErrors.apply(queue.topic())));
+                            unstable.contains(queue)
+                                    ? KafkaError.UNSTABLE_OFFSET_COMMIT
+                                    : topicErrors.apply(queue.topic())));
         }
         return new OffsetFetch.Response(0, List.copyOf(topics.values()), error);
     }

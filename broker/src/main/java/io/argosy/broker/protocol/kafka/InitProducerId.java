@@ -2,9 +2,9 @@ package io.argosy.broker.protocol.kafka;
 
 import org.jspecify.annotations.Nullable;
 
-/** The messages that give an idempotent producer its ID. */
+/** The messages that give an idempotent or transactional producer its ID. */
 final class InitProducerId {
-    static final KafkaApi<Request, Response> API = new KafkaApi<>(22, 0, 4, 2, Request.class, Response.class);
+    static final KafkaApi<Request, Response> API = new KafkaApi<>(22, 0, 5, 2, Request.class, Response.class);
 
     private InitProducerId() {}
 

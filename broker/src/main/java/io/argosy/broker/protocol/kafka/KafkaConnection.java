@@ -66,6 +66,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
 
     final KafkaProtocol protocol;
     final ClientConnection client;
+    final long openedNanos;
     final KafkaLogin login;
     final ProducerRegistration producer;
     final Map<Class<?>, Object> handlerStates = new ConcurrentHashMap<>();
@@ -107,7 +108,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         this.producer = new ProducerRegistration(protocol.users.clients());
         this.produceThrottle = new KafkaThrottle(TrafficDirection.IN, protocol.timers, client);
         this.fetchThrottle = new KafkaThrottle(TrafficDirection.OUT, protocol.timers, client);
-        this.progressNanos = protocol.timers.nanoTime();
+        this.openedNanos = protocol.timers.nanoTime();
+        this.progressNanos = openedNanos;
     }
 
     ChannelHandlerContext context() {

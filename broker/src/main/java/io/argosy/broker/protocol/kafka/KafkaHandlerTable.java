@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -10,9 +11,14 @@ import org.jspecify.annotations.Nullable;
 final class KafkaHandlerTable {
     private static final Pattern SOFTWARE_NAME = Pattern.compile("\\p{Alnum}([\\p{Alnum}.-]*\\p{Alnum})?");
 
+    private static final ApiVersions.FinalizedFeature TRANSACTION_VERSION =
+            new ApiVersions.FinalizedFeature("transaction.version", (short) 2, (short) 2);
+
     record Entry<Q, R>(KafkaApi<Q, R> api, KafkaHandler<Q, R> handler) {}
 
     private final Map<Integer, Entry<?, ?>> entries = new TreeMap<>();
+
+    private BooleanSupplier hasTransactions = () -> false;
 
     KafkaHandlerTable() {
         add(ApiVersions.API, this::listVersions);
@@ -21,6 +27,11 @@ final class KafkaHandlerTable {
     /** Registers a handler, before the client port opens. */
     <Q, R> void add(KafkaApi<Q, R> api, KafkaHandler<Q, R> handler) {
         entries.put(api.key, new Entry<>(api, handler));
+    }
+
+    /** Makes ApiVersions offer the transaction protocol of KIP-890 while the condition holds. */
+    void offerTransactionsWhile(BooleanSupplier condition) {
+        hasTransactions = condition;
     }
 
     /** Returns null if the version is not advertised. ApiVersions accepts any version, so that clients can negotiate. */
@@ -32,8 +43,8 @@ final class KafkaHandlerTable {
 
     private void listVersions(ApiVersions.Request request, KafkaCall<ApiVersions.Response> call) {
         if (!ApiVersions.API.supports(call.version())) {
-            call.respond(
-                    new ApiVersions.Response(KafkaError.UNSUPPORTED_VERSION, List.of(rangeOf(ApiVersions.API)), 0));
+            call.respond(new ApiVersions.Response(
+                    KafkaError.UNSUPPORTED_VERSION, List.of(rangeOf(ApiVersions.API)), 0, null, List.of()));
         } else if (call.version() >= 3
                 && !(SOFTWARE_NAME.matcher(request.clientSoftwareName()).matches()
                         && SOFTWARE_NAME
@@ -42,13 +53,16 @@ final class KafkaHandlerTable {
             KafkaError error = call.rejected(
                     KafkaError.INVALID_REQUEST,
                     "the name and version of the client software must be letters and digits, with dots or hyphens between them");
-            call.respond(new ApiVersions.Response(error, List.of(), 0));
+            call.respond(new ApiVersions.Response(error, List.of(), 0, null, List.of()));
         } else {
             call.setClientSoftware(request.clientSoftwareName(), request.clientSoftwareVersion());
+            boolean transactions = hasTransactions.getAsBoolean();
             call.respond(new ApiVersions.Response(
                     KafkaError.NONE,
                     entries.values().stream().map(entry -> rangeOf(entry.api())).toList(),
-                    0));
+                    0,
+                    transactions ? 1L : null,
+                    transactions ? List.of(TRANSACTION_VERSION) : List.of()));
         }
     }
 

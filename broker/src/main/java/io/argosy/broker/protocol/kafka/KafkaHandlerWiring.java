@@ -87,7 +87,7 @@ public final class KafkaHandlerWiring {
         MetadataHandler metadata = new MetadataHandler(cluster, operations);
         handlers.add(Metadata.API, metadata::describeTopics);
         handlers.add(DescribeCluster.API, metadata::describeCluster);
-        handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster));
+        handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster, api.producerTransactions()));
         var members = new GroupMembershipHandler(api.groups());
         handlers.add(JoinGroup.API, withinQuota(LogWriteMeter.Kind.GENERATIONS, members::join));
         handlers.add(SyncGroup.API, members::sync);
@@ -112,7 +112,20 @@ public final class KafkaHandlerWiring {
                 PinningHandler.forProduce(
                         cluster,
                         new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers, validators)));
-        handlers.add(InitProducerId.API, new InitProducerIdHandler(new SecureRandom()));
+        var transactions = new ProducerTransactionHandler(api.producerTransactions(), cluster);
+        handlers.offerTransactionsWhile(
+                () -> api.producerTransactions().disabledReason().isEmpty());
+        handlers.add(
+                InitProducerId.API,
+                new InitProducerIdHandler(
+                        new SecureRandom(), withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::init)));
+        handlers.add(AddPartitionsToTxn.API, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::addPartitions));
+        handlers.add(AddOffsetsToTxn.API, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::addOffsets));
+        handlers.add(
+                TxnOffsetCommit.API,
+                PinningHandler.forTransactionalCommit(
+                        cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::commitOffsets)));
+        handlers.add(EndTxn.API, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::end));
         return handlers;
     }
 }

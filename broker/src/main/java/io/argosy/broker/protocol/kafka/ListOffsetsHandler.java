@@ -53,11 +53,12 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
                 : checkEpoch(partition.currentLeaderEpoch());
     }
 
-    private static Target targetOf(long timestamp) {
+    private Target targetOf(long timestamp) {
         if (timestamp >= 0) {
             return Target.TIME;
         }
-        return timestamp == LATEST ? Target.END : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
+        Target end = request.isolationLevel() == FetchHandler.READ_COMMITTED ? Target.STABLE_END : Target.END;
+        return timestamp == LATEST ? end : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
     }
 
     @Override

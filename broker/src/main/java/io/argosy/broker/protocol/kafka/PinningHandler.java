@@ -37,6 +37,12 @@ record PinningHandler<Q, R>(ClusterMetadataApi metadata, Function<Q, Stream<Stri
                 metadata, request -> request.topics().stream().map(OffsetCommit.RequestTopic::name), next);
     }
 
+    static <R> KafkaHandler<TxnOffsetCommit.Request, R> forTransactionalCommit(
+            ClusterMetadataApi metadata, KafkaHandler<TxnOffsetCommit.Request, R> next) {
+        return new PinningHandler<>(
+                metadata, request -> request.topics().stream().map(TxnOffsetCommit.RequestTopic::name), next);
+    }
+
     @Override
     public void handle(Q request, KafkaCall<R> call) {
         CompletableFuture<?> prepared =

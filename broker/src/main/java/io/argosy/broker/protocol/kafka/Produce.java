@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that append record batches. Versions 0 to 2 are always rejected, but must be advertised: librdkafka otherwise turns compression off. */
 final class Produce {
-    static final KafkaApi<Request, Response> API = new KafkaApi<>(0, 0, 11, 9, Request.class, Response.class);
+    static final KafkaApi<Request, Response> API = new KafkaApi<>(0, 0, 12, 9, Request.class, Response.class);
 
     private Produce() {}
 

@@ -12,12 +12,14 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCodec;
+import io.argosy.broker.state.transaction.TransactionOutcome;
 import io.argosy.server.listener.DecompressionRateLimiter;
 import io.argosy.wire.grpc.ByteStringArrayView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Response> {
     static final int RECORD_BATCH_VERSION_MIN = 3;
     private static final int ZSTD_VERSION_MIN = 7;
+    private static final int IMPLICIT_BEGIN_VERSION_MIN = 12;
 
     /** Only so many errors of a response have a text, so that a request for many partitions gets no huge response. */
     static final int ERROR_TEXTS_MAX = 128;
@@ -96,6 +99,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
         private final Produce.Request request;
         private final KafkaCall<Produce.Response> call;
         private final String user;
+        private final String transactionalId;
         private final RejectedTopics rejectedTopics;
         private final Runnable releaseRequest;
 
@@ -121,6 +125,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             this.request = request;
             this.call = call;
             this.user = call.context().identity().user();
+            this.transactionalId = Objects.requireNonNullElse(request.transactionalId(), "");
             for (Produce.RequestTopic topic : request.topicData()) {
                 for (Produce.RequestPartition data : topic.partitionData()) {
                     ByteBuffer bytes =
@@ -151,15 +156,11 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         "the request version is too old; configure the client for Kafka 0.11 or later");
             } else if (request.acks() < ACKS_ALL || request.acks() > 1) {
                 failAll(KafkaError.INVALID_REQUIRED_ACKS, "acks must be 0, 1 or all");
-            } else if (request.transactionalId() != null
-                    && !request.transactionalId().isEmpty()) {
-                failAll(
-                        FindCoordinatorHandler.transactionError(call),
-                        "transactions are not supported; remove transactional.id");
             } else if (leadership.view().isLeader()) {
                 throttleMillis = isAbandoned() ? 0 : call.charge(TrafficDirection.IN, recordCount, batchBytes);
                 pinTopics();
-                if (hasCompressedBatch) {
+                // Transactional batches may block on the state store.
+                if (hasCompressedBatch || !transactionalId.isEmpty()) {
                     scheduleStep();
                 } else {
                     publishStep();
@@ -217,7 +218,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 timers.schedule(delayNanos, this::scheduleStep);
                 return;
             }
-            RecordBatchPublisher.Writer writer = publisher.openWriter(call.context());
+            RecordBatchPublisher.Writer writer =
+                    publisher.openWriter(call.context(), transactionalId, call.version() >= IMPLICIT_BEGIN_VERSION_MIN);
             long stepBytes = 0;
             while (publishedCount < partitions.size()
                     && writer.decompressedBytes() < STEP_BYTES
@@ -413,11 +415,22 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         end(
                                 KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER,
                                 "the batch does not follow the producer's last stored batch");
-                    case NO_TRANSACTION ->
-                        end(KafkaError.INVALID_PRODUCER_EPOCH, "the producer has no open transaction");
+                    case NO_TRANSACTION -> endWithoutTransaction(result.cause());
                     case TRANSACTION_TOO_LARGE ->
-                        end(KafkaError.INVALID_RECORD, "the user has too many open transactions");
+                        end(
+                                KafkaError.INVALID_RECORD,
+                                ProducerTransactionHandler.reasonOf(TransactionOutcome.Status.TOO_LARGE));
                     case NO_SUCH_QUEUE -> end(KafkaError.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted");
+                }
+            }
+
+            private void endWithoutTransaction(TransactionOutcome.Status cause) {
+                if (cause == TransactionOutcome.Status.NOT_OPEN && call.version() >= IMPLICIT_BEGIN_VERSION_MIN) {
+                    reject(
+                            BrokerError.retryLater(
+                                    "the transaction could not begin, because the log is busy or the user has too many open transactions"));
+                } else {
+                    end(ProducerTransactionHandler.codeOf(cause), ProducerTransactionHandler.reasonOf(cause));
                 }
             }
 
@@ -469,7 +482,12 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     return;
                 }
                 error = header != null && header.isIdempotent()
-                        ? gaps.errorFor(sender(), queue, header, result, publisher.canRestartSequences())
+                        ? gaps.errorFor(
+                                sender(),
+                                queue,
+                                header,
+                                result,
+                                !header.isTransactional() && publisher.canRestartSequences())
                         : result;
                 // A disconnect makes a producer with acks=0 refresh its metadata, but loses its requests in flight.
                 if (error != KafkaError.NONE
@@ -498,6 +516,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             case TOPIC_NOT_FOUND -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
             case ILLEGAL_TOPIC -> KafkaError.INVALID_TOPIC_EXCEPTION;
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
+            case INVALID_TRANSACTION_ID -> KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             case MESSAGE_CORRUPTED -> KafkaError.CORRUPT_MESSAGE;
             case PAYLOAD_TOO_LARGE -> KafkaError.MESSAGE_TOO_LARGE;
             case ILLEGAL_DELIVERY_TIME -> KafkaError.INVALID_TIMESTAMP;

@@ -18,7 +18,8 @@ import java.util.Set;
  *
  * <p>The broker itself causes a gap when it forgets a producer, or is restored to an earlier state. Several clients stop
  * permanently at such a gap, so the batch gets a temporary error. A client retries its oldest unacknowledged batch first. If
- * that is the same batch, no earlier one can be lost, and the batch restarts the stored sequence (ADR 81). Thread-safe.
+ * that is the same batch, no earlier one can be lost, and the batch restarts the stored sequence (ADR 81). A transactional
+ * batch never does: its producer aborts and raises its epoch instead. Thread-safe.
  */
 final class SequenceGapTracker {
     private static final int GAPS_MAX = 1 << 15;

@@ -19,6 +19,7 @@ import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -37,6 +38,9 @@ record TopicAdminHandler(AdminExchange exchange) {
     /** These decide how much storage a topic takes, so only users who may manage it can choose them. */
     private static final Set<String> MANAGED_CONFIGS =
             Set.of(TopicConfigs.RETENTION, TopicConfigs.SIZE_LIMIT, TopicConfigs.CLEANUP_POLICY);
+
+    /** Chooses the host of a new topic. It is not stored. */
+    private static final String BROKER_GROUP = "argosy.broker.group";
 
     /** Stands for the data directory, whose path is no concern of clients. */
     private static final String LOG_DIRECTORY = "argosy";
@@ -71,7 +75,13 @@ record TopicAdminHandler(AdminExchange exchange) {
             throw new AdminRejection(
                     KafkaError.INVALID_TOPIC_EXCEPTION, "only the broker creates retry and dead-letter topics");
         }
-        BrokerGroup host = topics.hostForNewTopic(name);
+        BrokerGroup host = topic.configs().stream()
+                .filter(config -> config.name().equals(BROKER_GROUP))
+                .findFirst()
+                .map(config -> topics.requireHost(
+                        BROKER_GROUP,
+                        Objects.requireNonNullElse(config.value(), "").strip()))
+                .orElseGet(() -> topics.hostForNewTopic(name));
         return exchange.configsIn(host).thenCompose(configs -> createIn(host, configs, topic, validateOnly));
     }
 
@@ -92,7 +102,12 @@ record TopicAdminHandler(AdminExchange exchange) {
         int count = topic.numPartitions() == UNSPECIFIED ? defaultCount : topic.numPartitions();
         requirePartitionCount(count, TopicLimits.QUEUES_MIN, "a topic");
         var change = new TopicConfigChange(
-                configs, configs.defaults(), TopicConfigChange.asChanges(topic.configs()), /* resetsOthers= */ false);
+                configs,
+                configs.defaults(),
+                TopicConfigChange.asChanges(topic.configs().stream()
+                        .filter(config -> !config.name().equals(BROKER_GROUP))
+                        .toList()),
+                /* resetsOthers= */ false);
         List<TopicConfigs.Config> described = configs.ofTopic(change.result());
         if (count > Math.max(defaultCount, TopicLimits.PRODUCER_QUEUES_MAX)) {
             requireManage(name, "creating more than " + TopicLimits.PRODUCER_QUEUES_MAX + " partitions");

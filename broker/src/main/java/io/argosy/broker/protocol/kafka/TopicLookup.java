@@ -84,6 +84,29 @@ final class TopicLookup {
                 .orElseThrow(() -> exchange.retriable("the topic's broker group is unavailable; try again"));
     }
 
+    /** Returns the broker group that a setting of a new topic names. */
+    BrokerGroup requireHost(String setting, String name) {
+        BrokerGroup host = cluster.routes().stream()
+                .filter(group -> group.name().equals(name))
+                .findFirst()
+                .orElse(null);
+        if (host == null
+                && cluster.others().stream()
+                        .anyMatch(group -> group.brokerGroup().equals(name))) {
+            throw exchange.retriable("broker group " + name + " is unavailable; try again");
+        }
+        if (host == null || host.draining()) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_CONFIG,
+                    setting + " must name a broker group that is not being drained: "
+                            + cluster.routes().stream()
+                                    .filter(group -> !group.draining())
+                                    .map(BrokerGroup::name)
+                                    .toList());
+        }
+        return host;
+    }
+
     /** Chooses as auto-creation does, so that a concurrent first message cannot create the topic a second time. */
     BrokerGroup hostForNewTopic(String name) {
         return RouteEncoder.brokerGroupForNewTopic(name, cluster.routes())

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.kafka;
 
 import com.google.protobuf.ByteString;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -74,7 +75,7 @@ sealed interface WireType {
         if (type instanceof ParameterizedType list) {
             return new Array(of(list.getActualTypeArguments()[0]));
         }
-        Class<?> javaType = type.equals(Integer.class) ? int.class : (Class<?>) type;
+        Class<?> javaType = MethodType.methodType((Class<?>) type).unwrap().returnType();
         if (!javaType.isRecord()) {
             return Stream.of(Scalar.values())
                     .filter(scalar -> scalar.javaType == javaType)

@@ -12,7 +12,7 @@ import java.time.Duration;
  */
 public final class RecordBatchValidator {
     private static final long TIMESTAMP_AHEAD_MILLIS_MAX = Duration.ofHours(1).toMillis();
-    private static final int TRANSACTION_FLAGS = 0x30;
+    private static final int CONTROL_FLAG = 0x20;
 
     /** The timestamp type and the mark of compaction. A tool that copies fetched batches may leave them set. */
     private static final int BROKER_FLAGS = RecordBatch.LOG_APPEND_TIME_FLAG | 0x40;
@@ -107,8 +107,9 @@ public final class RecordBatchValidator {
             throw new InvalidBatchException(Problem.CORRUPT, "the record batch has a wrong checksum");
         }
         int flags = bytes.getShort(RecordBatch.ATTRIBUTES_POSITION) & ~RecordBatch.CODEC_MASK;
-        require((flags & TRANSACTION_FLAGS) == 0, "transactional and control batches are not supported");
-        require((flags & ~BROKER_FLAGS) == 0, "the batch has unknown attributes");
+        require((flags & CONTROL_FLAG) == 0, "clients must not send control batches");
+        require((flags & ~(BROKER_FLAGS | RecordBatch.TRANSACTIONAL_FLAG)) == 0, "the batch has unknown attributes");
+        require(batch.isIdempotent() || !batch.isTransactional(), "a transactional batch must have a producer ID");
         require(bytes.getLong(0) == 0, "the base offset of the batch must be 0");
         require(
                 batch.count() > 0 && bytes.getInt(RecordBatch.LAST_OFFSET_DELTA_POSITION) == batch.count() - 1,

@@ -43,7 +43,6 @@ import org.jspecify.annotations.Nullable;
 public final class ProducerTransactionTable implements CommandApplier, RecordBatchApplier.TransactionAdmission {
 
     public static final int OPEN_BYTES_MAX = 64 << 20;
-    public static final int ID_BYTES_MAX = 1024;
     public static final Duration TIMEOUT_MAX = Duration.ofHours(1);
 
     // Estimated heap sizes.
@@ -107,6 +106,14 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
 
     public Optional<TransactionalProducer> findOpen(long producerId) {
         return Optional.ofNullable(openByProducerId.get(producerId));
+    }
+
+    /** Returns whether exactly this producer has an open transaction. */
+    public boolean isOpen(TransactionCommand.Claim claim) {
+        TransactionalProducer open = openByProducerId.get(claim.producerId());
+        return open != null
+                && open.epoch() == claim.epoch()
+                && open.transactionalId().equals(claim.transactionalId());
     }
 
     /** Returns whether an open transaction has staged an offset. Ask before reading the committed offset. */

@@ -61,6 +61,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
                 new ProgressLog(consumeService),
                 leader.features,
                 leader.state.restores().points(),
+                leader.state.transactions(),
                 clients,
                 (user, group) -> {},
                 group -> mayHaveOtherConsumers);

@@ -214,7 +214,14 @@ class RecordBatchProposerTest extends SendFixture {
                 leader.gate,
                 leader.clock);
         request(
-                new RecordBatchProposer(proposer, resolver, leader.queues, leader.features, leader.clock, () -> 1),
+                new RecordBatchProposer(
+                        proposer,
+                        resolver,
+                        leader.queues,
+                        leader.transactionGuard(),
+                        leader.features,
+                        leader.clock,
+                        () -> 1),
                 sequenced(0));
         assertThat(describe(outcomes.get(0))).isEqualTo("TOO_MANY_REQUESTS");
         var metadata = new LocalMetadataLeader(
@@ -261,7 +268,7 @@ class RecordBatchProposerTest extends SendFixture {
     private RecordBatchPublisher.Writer request(RecordBatchPublisher publisher, TestRecordBatch... batches) {
         outcomes.clear();
         var caller = new CallContext("c", new AuthenticationResult(user, ""), "", "", "", "", "", 0, 0);
-        RecordBatchPublisher.Writer writer = publisher.openWriter(caller);
+        RecordBatchPublisher.Writer writer = publisher.openWriter(caller, "", false);
         for (int i = 0; i < batches.length; i++) {
             writer.publish(
                     new QueueName(topic, i % 3), batches[i].bytes(), false, BatchWrites.completion(outcomes::add));

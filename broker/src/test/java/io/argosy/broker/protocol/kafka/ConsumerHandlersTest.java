@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -175,7 +176,7 @@ class ConsumerHandlersTest {
                             .orElseThrow();
                     var completion = (GroupCompletion<Offsets>) args[3];
                     if (args[1].equals("admitted")) {
-                        completion.complete(new Offsets(Map.of(), Map.of("t", error)));
+                        completion.complete(new Offsets(Map.of(), Map.of("t", error), Set.of()));
                     } else {
                         completion.reject(error);
                     }

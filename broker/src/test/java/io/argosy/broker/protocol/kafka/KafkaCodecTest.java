@@ -60,7 +60,8 @@ class KafkaCodecTest {
         List<KafkaError> errors = List.of(KafkaError.values());
         var requests = new RandomKafkaMessages(random, (field, kind) -> null);
         var responses = new RandomKafkaMessages(random, (field, kind) -> switch (field) {
-            case "error_code" -> errors.get(random.nextInt(errors.size())).code();
+            case "error_code", "partition_error_code" ->
+                errors.get(random.nextInt(errors.size())).code();
             case "records" ->
                 MemoryRecords.readableRecords(
                         UTF_8.encode(Long.toString(random.nextLong()).repeat(random.nextInt(9))));
@@ -93,9 +94,9 @@ class KafkaCodecTest {
         List<@Nullable Object> parts = new ArrayList<>();
         if (type instanceof WireType.Struct struct) {
             for (WireType.Field field : struct.fields()) {
-                parts.add(convert(
-                        field.type(),
-                        value.getClass().getMethod(field.accessor().getName()).invoke(value)));
+                Object part =
+                        value.getClass().getMethod(field.accessor().getName()).invoke(value);
+                parts.add(field.tag() >= 0 && Long.valueOf(-1).equals(part) ? null : convert(field.type(), part));
             }
             Object record = struct.create(parts.toArray());
             return record.equals(new CurrentLeader(-1, -1)) ? null : record;

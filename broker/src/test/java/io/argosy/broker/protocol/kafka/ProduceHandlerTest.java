@@ -44,7 +44,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -97,7 +96,9 @@ class ProduceHandlerTest {
         FakeCluster cluster = new FakeCluster();
         KafkaHandlerTable handlers = new KafkaHandlerTable();
         handlers.add(Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers, workers));
-        handlers.add(InitProducerId.API, new InitProducerIdHandler(new Random(1)));
+        handlers.add(
+                InitProducerId.API,
+                new InitProducerIdHandler(new Random(1), (request, call) -> call.closeConnection("no coordinator")));
         var sasl = new SaslHandler();
         handlers.add(SaslHandshake.API, sasl::handshake);
         handlers.add(SaslAuthenticate.API, sasl::authenticate);
@@ -316,19 +317,6 @@ class ProduceHandlerTest {
         assertThat(send(produce("t", sequenced(0)).setAcks((short) 2))).isEqualTo("INVALID_REQUIRED_ACKS");
         assertThat(describe(client.call(produce("t", sequenced(0).codec(RecordCodec.ZSTD)), 6)))
                 .isEqualTo("UNSUPPORTED_COMPRESSION_TYPE");
-        Map.of(
-                        "apache-kafka-java",
-                        Errors.UNSUPPORTED_VERSION,
-                        "librdkafka",
-                        Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-                .forEach((software, error) -> {
-                    identifyAs(software);
-                    assertThat(send(produce("t", sequenced(0)).setTransactionalId("x")))
-                            .isEqualTo(error.name());
-                    InitProducerIdResponseData response =
-                            client.call(new InitProducerIdRequestData().setTransactionalId("x"), 4);
-                    assertThat(response.errorCode()).isEqualTo(error.code());
-                });
         assertThat(leader.queues.appendedCount()).isZero();
     }
 

@@ -32,7 +32,8 @@ public final class RandomKafkaMessages {
         Object valueOf(String field, Type type);
     }
 
-    private static final Set<String> RESPONSE_TAGS = Set.of("current_leader", "node_endpoints");
+    private static final Set<String> RESPONSE_TAGS =
+            Set.of("current_leader", "node_endpoints", "finalized_features_epoch", "finalized_features");
 
     private final Random random;
     private final Overrides overrides;

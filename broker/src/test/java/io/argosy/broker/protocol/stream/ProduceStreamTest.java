@@ -133,7 +133,7 @@ final class ProduceStreamTest {
                 new ReplicaId(1),
                 new MessagingApi(
                         null, publisher, null, null, null, null, null, null, null, null, null, null, null, null, null,
-                        null),
+                        null, null),
                 /* batchReader= */ null,
                 /* metadata= */ null,
                 /* topics= */ null,

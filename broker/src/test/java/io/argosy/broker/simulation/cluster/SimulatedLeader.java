@@ -125,6 +125,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 new ProgressLog(service),
                 replica.features,
                 replica.state.restores().points(),
+                replica.state.transactions(),
                 clients,
                 (user, group) -> {},
                 group -> world.mayHaveOtherConsumers);

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A permission to perform an action on a resource. The resource is the cluster, a topic or a consumer group. A name
- * prefix covers many topics or consumer groups at once.
+ * A permission to perform an action on a resource. The resource is the cluster, a topic, a consumer group or a
+ * transactional ID. A name prefix covers many of them at once.
  *
  * @param name the resource name or name prefix; empty for the cluster
  * @param isPrefixMatch whether {@code name} is a prefix
@@ -52,7 +52,9 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         TOPIC,
         GROUP,
         /** The replicas, their disks, and everything that does not belong to a topic or consumer group. */
-        CLUSTER
+        CLUSTER,
+        /** The transactional ID of a Kafka producer. */
+        TRANSACTION
     }
 
     /** The permission to view the whole cluster. */
@@ -99,9 +101,11 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         Resource resource = switch (kind) {
             case "topic" -> Resource.TOPIC;
             case "group" -> Resource.GROUP;
+            case "transaction" -> Resource.TRANSACTION;
             default ->
-                throw new IllegalArgumentException("'" + text
-                        + "' is not a resource: use topic:NAME, group:NAME or cluster; names may end with *");
+                throw new IllegalArgumentException(
+                        "'" + text
+                                + "' is not a resource: use topic:NAME, group:NAME, transaction:NAME or cluster; names may end with *");
         };
         if (resource == Resource.TOPIC && name.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             throw new IllegalArgumentException(
@@ -114,16 +118,21 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         boolean prefix = name.endsWith("*");
         String begin = prefix ? name.substring(0, name.length() - 1) : name;
         if (!begin.isEmpty() || !prefix) {
-            Optional<String> problem = resource == Resource.TOPIC
-                    ? ResourceNames.topicNameError(begin)
-                    : ResourceNames.kafkaGroupNameError(begin);
+            Optional<String> problem = switch (resource) {
+                case TOPIC -> ResourceNames.topicNameError(begin);
+                case TRANSACTION -> ResourceNames.transactionalIdError(begin);
+                default -> ResourceNames.kafkaGroupNameError(begin);
+            };
             if (problem.isPresent()) {
                 throw new IllegalArgumentException("'" + text + "': " + problem.get());
             }
         }
         if (resource == Resource.GROUP && action == Action.PUBLISH) {
             throw new IllegalArgumentException(
-                    "publish applies only to topics: the permission to read as a consumer group is subscribe");
+                    "publish does not apply to consumer groups: the permission to read as a consumer group is subscribe");
+        }
+        if (resource == Resource.TRANSACTION && action == Action.SUBSCRIBE) {
+            throw new IllegalArgumentException("the permission to use a transactional ID is publish");
         }
         return new AccessPermission(action, resource, begin, prefix);
     }

@@ -12,6 +12,8 @@ public final class ResourceNames {
     public static final int GROUP_CHARS_MAX = 120;
     public static final int KAFKA_GROUP_BYTES_MAX = 255;
 
+    public static final int TRANSACTIONAL_ID_BYTES_MAX = 1024;
+
     public static final String DEAD_LETTER_PREFIX = "%DLQ%";
 
     /** The prefix of the internal consumer group that tracks which dead-letter messages have been redriven. */
@@ -56,18 +58,27 @@ public final class ResourceNames {
 
     /** Like {@link #groupNameError}, but with the wider rule for Kafka consumers, operators' commands and permissions. */
     public static Optional<String> kafkaGroupNameError(String name) {
-        if (name.getBytes(StandardCharsets.UTF_8).length > KAFKA_GROUP_BYTES_MAX) {
-            return Optional.of("consumer group must not exceed " + KAFKA_GROUP_BYTES_MAX + " bytes in UTF-8");
+        return freeTextError("consumer group", name, KAFKA_GROUP_BYTES_MAX).or(() -> reservedGroupNameError(name));
+    }
+
+    /** Returns why the text is not a valid transactional ID of a Kafka producer; empty if it is valid. */
+    public static Optional<String> transactionalIdError(String id) {
+        return freeTextError("transactional ID", id, TRANSACTIONAL_ID_BYTES_MAX);
+    }
+
+    private static Optional<String> freeTextError(String what, String name, int bytesMax) {
+        if (name.getBytes(StandardCharsets.UTF_8).length > bytesMax) {
+            return Optional.of(what + " must not exceed " + bytesMax + " bytes in UTF-8");
         }
         for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);
             // '*' is the wildcard of permissions. U+FFFD replaces invalid UTF-8, so it would merge different names.
             if (Character.isISOControl(c) || c == '*' || c == 0xFFFD) {
-                return Optional.of("consumer group must be text without control characters or '*'; character " + (i + 1)
+                return Optional.of(what + " must be text without control characters or '*'; character " + (i + 1)
                         + " is " + describeCharacter(c));
             }
         }
-        return blankOrDotsError("consumer group", name).or(() -> reservedGroupNameError(name));
+        return blankOrDotsError(what, name);
     }
 
     private static Optional<String> reservedGroupNameError(String name) {

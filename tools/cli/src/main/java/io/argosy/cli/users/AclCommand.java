@@ -68,7 +68,8 @@ public final class AclCommand extends ParentCommand {
                 index = "2",
                 paramLabel = "RESOURCE",
                 description =
-                        "Resource: topic:NAME, group:NAME or cluster. A trailing * matches all names with that prefix")
+                        "Resource: topic:NAME, group:NAME, transaction:NAME or cluster. A trailing * matches all names"
+                                + " with that prefix")
         private String resource = "";
 
         AccessPermission permission() {

@@ -131,7 +131,8 @@ final class ConfigFileParserTest {
             topics:/  a: *nowhere                              | f.yaml:2:6: not valid YAML: found undefined alias nowhere
             groups:/  g: {attempts: 1001}                      | from 1 to 1000, or default
             users:/  u:/    permissions:                       | f.yaml:3:5: user u: permissions: the value is missing
-            users:/  u: {permissions: [publish group:g]}       | publish applies only to topics
+            users:/  u: {permissions: [publish group:g]}       | publish does not apply to consumer groups
+            users:/  u: {permissions: [subscribe transaction:t]} | to use a transactional ID is publish
             users:/  u: {permissions: [publish topic: t]}      | must not be followed by a space
             users:/  u: {certificates-since: now}              | a fixed time with its time zone
             cluster: {access: true}                            | use one of log, off, on
