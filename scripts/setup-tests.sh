@@ -2,9 +2,9 @@
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
 # Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium]
-#                               [control-plane] [kafka] [kafka-clients]
+#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem]
 # The default is the tools in the first line. Only the long run needs the others: the Kubernetes servers, Apache Kafka with
-# its command-line tools, and Kafka clients in several languages.
+# its command-line tools, Kafka clients in several languages, and MirrorMaker 2 and Debezium.
 # Exits with code 1 if a tool is missing afterwards.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
@@ -145,6 +145,16 @@ setup_kafka_clients() {
   echo "${packages[*]}" >"$python/installed"
 }
 
+setup_kafka_ecosystem() {
+  local sources=chaos-tests/src/test/resources/kafka-applications
+  from_maven kafka-mirror "$sources/mirror/pom.xml"
+  from_maven kafka-debezium "$sources/debezium/pom.xml"
+  has "${POSTGRES_BIN:+$POSTGRES_BIN/}initdb" || compgen -G '/usr/lib/postgresql/*/bin/initdb' || {
+    echo "Install PostgreSQL with the system's package manager (Debian: apt-get install postgresql), or set POSTGRES_BIN."
+    return 1
+  }
+}
+
 setup_chromium() {
   has chromium || has chromium-browser || has google-chrome || has chrome || {
     echo "Install Chromium with the system's package manager (Debian: apt-get install chromium)."
@@ -156,7 +166,7 @@ setup_chromium() {
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka or kafka-clients." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients or kafka-ecosystem." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.

@@ -1,4 +1,4 @@
-# Provides the programs that the reader of "Coming from Kafka" has installed.
+# Provides the programs that the reader of "Coming from Kafka" and "Migrate from Kafka" has installed.
 # Arguments: the source tree, the JDK, and the base port for cluster.sh.
 tools=$1/target/tools base_port=$3
 export JAVA_HOME=$2 PATH=$1/scripts:$2/bin:$tools/kcat/usr/bin:$PATH XDG_CONFIG_HOME=$PWD/config
@@ -28,3 +28,6 @@ kafka-console-consumer.sh() { kafka_tool org.apache.kafka.tools.consumer.Console
 kafka-console-producer.sh() { kafka_tool org.apache.kafka.tools.ConsoleProducer "$@"; }
 kafka-consumer-groups.sh() { kafka_tool org.apache.kafka.tools.consumer.group.ConsumerGroupCommand "$@"; }
 kafka-topics.sh() { kafka_tool org.apache.kafka.tools.TopicCommand "$@"; }
+kafka-storage.sh() { kafka_tool kafka.tools.StorageTool "$@"; }
+kafka-server-start.sh() { kafka_tool kafka.Kafka "$@"; }
+connect-mirror-maker.sh() { java -cp "$tools/kafka-mirror/lib/*" org.apache.kafka.connect.mirror.MirrorMaker "$@"; }

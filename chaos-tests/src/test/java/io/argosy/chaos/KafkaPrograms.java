@@ -17,7 +17,7 @@ final class KafkaPrograms {
     private static final Path SOURCES = TestCluster.homePath("chaos-tests/src/test/resources/kafka-applications");
     private static final Path TOOLS = TestCluster.homePath("target/tools");
     private static final Path JAVA_PROGRAMS = Path.of(System.getProperty("java.home"), "bin");
-    private static final String MISSING = "SKIPPED: needs %s; run scripts/setup-tests.sh kafka-clients";
+    private static final String MISSING = "SKIPPED: needs %s; run scripts/setup-tests.sh %s";
 
     private KafkaPrograms() {}
 
@@ -33,9 +33,25 @@ final class KafkaPrograms {
     }
 
     static ProcessBuilder connectStandalone() {
+        return connect("cli.ConnectStandalone", installed("kafka-frameworks"));
+    }
+
+    static ProcessBuilder connectDistributed() {
+        return connect("cli.ConnectDistributed", installed("kafka-frameworks"));
+    }
+
+    static ProcessBuilder mirrorMaker() {
+        return connect("mirror.MirrorMaker", installed("kafka-mirror", "kafka-ecosystem"));
+    }
+
+    /** Returns the value of Connect's {@code plugin.path}. */
+    static Path debeziumPlugins() {
+        return installed("kafka-debezium", "kafka-ecosystem");
+    }
+
+    private static ProcessBuilder connect(String mainClass, Path tool) {
         return withJava(
-                new ProcessBuilder(JAVA_PROGRAMS + "/java", "org.apache.kafka.connect.cli.ConnectStandalone"),
-                installed("kafka-frameworks") + "/lib/*");
+                new ProcessBuilder(JAVA_PROGRAMS + "/java", "org.apache.kafka.connect." + mainClass), tool + "/lib/*");
     }
 
     static ProcessBuilder python(String script) {
@@ -68,7 +84,7 @@ final class KafkaPrograms {
         String path = prependToPath(program, unpacked.resolve("bin"));
         assumeTrue(
                 Stream.of(path.split(":", -1)).anyMatch(directory -> Files.isExecutable(Path.of(directory, "kcat"))),
-                MISSING.formatted("kcat"));
+                MISSING.formatted("kcat", "kafka-clients"));
         if (Files.exists(unpacked)) {
             program.environment().put("LD_LIBRARY_PATH", joinEntries(unpacked.resolve("lib")));
         }
@@ -98,7 +114,11 @@ final class KafkaPrograms {
     }
 
     private static Path installed(String tool) {
-        assumeTrue(Files.exists(TOOLS.resolve(tool + "/installed")), MISSING.formatted(tool));
+        return installed(tool, "kafka-clients");
+    }
+
+    private static Path installed(String tool, String setup) {
+        assumeTrue(Files.exists(TOOLS.resolve(tool + "/installed")), MISSING.formatted(tool, setup));
         return TOOLS.resolve(tool);
     }
 

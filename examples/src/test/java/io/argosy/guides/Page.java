@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * The blocks of code in a Markdown page, in order. One of three comments may stand before a block, which a reader of the
  * page does not see: {@code <!-- not run: REASON -->} keeps the tests from running it, {@code <!-- given: SITUATION -->}
  * names what it needs, and {@code <!-- on: MACHINE... -->} leaves it and its output to {@link BackupGuidesTest},
- * {@link CiScriptTest} or {@link KafkaGuideTest}.
+ * {@link CiScriptTest} or a {@link KafkaGuideReader}.
  */
 record Page(String name, List<Block> blocks) {
 
