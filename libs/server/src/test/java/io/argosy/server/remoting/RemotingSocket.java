@@ -74,7 +74,8 @@ public final class RemotingSocket implements AutoCloseable {
             Map<String, String> properties,
             int reconsumeTimes,
             long host,
-            long commitLogOffset) {
+            long commitLogOffset,
+            long queueOffset) {
 
         public String offsetMessageId() {
             return String.format(Locale.ROOT, "%016X%016X", host, commitLogOffset);
@@ -97,7 +98,8 @@ public final class RemotingSocket implements AutoCloseable {
                     RemotingProperties.parse(readString(in, in.getShort())),
                     reconsumeTimes,
                     host,
-                    position);
+                    position,
+                    in.getLong(20));
         }
 
         private static String readString(ByteBuffer in, int length) {
