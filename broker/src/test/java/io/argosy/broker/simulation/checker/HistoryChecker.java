@@ -24,6 +24,7 @@ public final class HistoryChecker {
     private Optional<PriorityChecker> priorities = Optional.empty();
     private final BackupChecker backup = new BackupChecker();
     private final RetentionChecker retention = new RetentionChecker(deliveryChecker);
+    private final CompactionChecker compaction = new CompactionChecker(() -> this.now, retention);
     private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker);
     private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
@@ -342,6 +343,7 @@ public final class HistoryChecker {
 
     /** The replicated time never decreases, so a proposal with a future time has lasting effects. */
     public void onProposal(long clockAheadMillis) {
+        compaction.onLeaderClockRead(clockAheadMillis);
         if (clockAheadMillis > SendChecker.CLOCK_SKEW_MILLIS) {
             throw new RuleViolation(
                     Rule.NOT_EARLY, "clock", "a leader proposes with a time that is " + clockAheadMillis + " ms ahead");
@@ -491,7 +493,7 @@ public final class HistoryChecker {
         } catch (RuleViolation unfinished) {
             return Optional.of(unfinished);
         }
-        return deliveryChecker.findUndelivered(now);
+        return deliveryChecker.findUndelivered(now).or(compaction::findUnfinished);
     }
 
     /** Returns the events of the affected message, of its consumers and of the broker group. */
@@ -516,6 +518,10 @@ public final class HistoryChecker {
 
     public RetentionChecker retention() {
         return retention;
+    }
+
+    public CompactionChecker compaction() {
+        return compaction;
     }
 
     public ExpiryChecker expiry() {

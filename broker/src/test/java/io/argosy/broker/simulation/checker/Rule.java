@@ -75,6 +75,20 @@ public enum Rule {
     FILES_CONVERGE(
             "concepts/guarantees.md#retention",
             "After faults, every replica again has an intact copy of each live history file, and no other file."),
+    COMPACTED(
+            "concepts/guarantees.md#retention",
+            "Compaction keeps the newest value of each key, and every message that is younger than the minimum lag."),
+    REVIVED(
+            "concepts/guarantees.md#retention",
+            "Neither a deleted key nor a removed message returns, on any replica or after a restore."),
+    TOMBSTONE_KEPT(
+            "concepts/guarantees.md#retention",
+            "A tombstone outlasts the older values of its key by the delete retention, unless the key is written again."),
+    COMPACTION_ENDS(
+            "concepts/guarantees.md#retention",
+            "Replaced messages and expired tombstones are removed even if the topic receives no more messages."),
+    GAP_PASSED(
+            "concepts/guarantees.md#retention", "Every consumer of a compacted topic reaches the end of each queue."),
     COUNTED(
             "concepts/retention.md#messages-deleted-unread",
             "For every consumer group, a message is acknowledged, skipped, dead-lettered, still stored, or counted as deleted."),

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
+import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
+import io.argosy.broker.simulation.checker.CompactionChecker.Write;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -14,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -267,6 +272,18 @@ class RulesTest {
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
                 checker.onTrimmed("t", 0, 0, Long.MAX_VALUE);
             }),
+            Map.entry(Rule.COMPACTED, checker -> readCompactedQueue(checker, "v2", 0)),
+            Map.entry(Rule.REVIVED, checker -> readCompactedQueue(checker, null, 0, 2)),
+            Map.entry(Rule.TOMBSTONE_KEPT, checker -> readCompactedQueue(checker, null, 2)),
+            Map.entry(Rule.COMPACTION_ENDS, checker -> {
+                readCompactedQueue(checker, null, 1, 2);
+                checker.livenessViolation().ifPresent(RulesTest::throwViolation);
+            }),
+            Map.entry(Rule.GAP_PASSED, checker -> {
+                readCompactedQueue(checker, "v2", 1, 2);
+                checker.compaction().onReaderStarted("R", new Queue("table", 0));
+                checker.livenessViolation().ifPresent(RulesTest::throwViolation);
+            }),
             Map.entry(Rule.FILE_MAJORITY, checker -> checker.onHistoryFileCommitted("7", 1, 3)),
             Map.entry(
                     Rule.FILES_CONVERGE,
@@ -304,6 +321,23 @@ class RulesTest {
         checker.onConsumerStarted(name, "g", Map.of("t", Set.of()), "");
         checker.onPollStarted(name, "t");
         checker.onFirstPollResponse(name, "t");
+    }
+
+    /** Stores two values of one key and then another key, of which a replica reads the given offsets. */
+    private static void readCompactedQueue(HistoryChecker checker, @Nullable String secondValue, long... offsets) {
+        CompactionChecker compaction = checker.compaction();
+        var queue = new Queue("table", 0);
+        compaction.addTopic(queue.topic(), 0, 10_000);
+        List<Write> writes =
+                List.of(new Write("w1", "k", "v1"), new Write("w2", "k", secondValue), new Write("w3", "other", "v3"));
+        for (Write write : writes) {
+            compaction.onSent(write, "");
+            compaction.onStored(queue, writes.indexOf(write), write, List.of(write));
+        }
+        List<Copy> copies = Arrays.stream(offsets)
+                .mapToObj(offset -> new Copy(offset, writes.get((int) offset)))
+                .toList();
+        compaction.onReplicaRead("1", 9, true, queue, 0, 3, copies);
     }
 
     private static void throwViolation(RuleViolation violation) {

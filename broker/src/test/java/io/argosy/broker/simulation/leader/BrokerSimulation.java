@@ -267,6 +267,17 @@ final class BrokerSimulation {
                         index -> open[0]--);
             }
         }
+        for (CompactedTopicPlan plan : script.compactedTopics()) {
+            checker().recordEvent(plan.toString());
+            checker()
+                    .compaction()
+                    .addTopic(
+                            plan.name(),
+                            plan.policy().minLag().toMillis(),
+                            plan.policy().deleteRetention().toMillis());
+            open[0]++;
+            commitWithRetry(plan::createCommand, index -> open[0]--);
+        }
         script.retentionPlans().forEach((topic, plan) -> {
             open[0]++;
             configureRetention(topic, plan, index -> open[0]--);

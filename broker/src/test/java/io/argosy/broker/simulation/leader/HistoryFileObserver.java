@@ -44,7 +44,19 @@ record HistoryFileObserver(BrokerSimulation simulation) {
             return;
         }
         List<Machine> machines = simulation.group().machines();
-        for (long id : CommitHistoryFiles.decode(entry.payload().duplicate()).stagedIds()) {
+        CommitHistoryFiles commit = CommitHistoryFiles.decode(entry.payload().duplicate());
+        // Each job must leave a valid state. The leader usually applies an entry within this time.
+        commit.compaction()
+                .ifPresent(progress -> simulation
+                        .time()
+                        .schedule(
+                                2 * VirtualTime.MILLI,
+                                () -> simulation
+                                        .leader()
+                                        .ifPresent(leader -> simulation
+                                                .offsetObserver()
+                                                .readCompactedTopic(leader, progress.topicId()))));
+        for (long id : commit.stagedIds()) {
             AddHistoryFile added =
                     AddHistoryFile.decode(simulation.group().entry(id).payload().duplicate());
             var name = new HistoryFileName(id, added.sizeBytes(), added.checksum());

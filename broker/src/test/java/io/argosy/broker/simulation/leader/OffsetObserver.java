@@ -2,6 +2,8 @@ package io.argosy.broker.simulation.leader;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
+import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.DeletionChecker;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -130,7 +132,16 @@ final class OffsetObserver {
         if (FloodProducer.sendsTo(topic)) {
             return;
         }
-        if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
+        if (isCompacted(topic)) {
+            simulation
+                    .checker()
+                    .compaction()
+                    .onStored(
+                            new Queue(topic, queueId),
+                            stored.offset(),
+                            KeyedMessages.writeOf(message),
+                            KeyedMessages.formsOf(stored, message));
+        } else if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             reportDeadLetter(topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()), message);
         } else if (topic.equals(NamedProducer.TOPIC)) {
             simulation.checker().onChosenIdStored(NamedProducer.sendOf(message), stored.offset());
@@ -143,6 +154,14 @@ final class OffsetObserver {
                     .checker()
                     .onEnqueued(message.getSystemProperties().getMessageId(), topic, queueId, stored.offset());
         }
+    }
+
+    private boolean isCompacted(String topic) {
+        return simulation.checker().compaction().isCompacted(topic);
+    }
+
+    private boolean hasDeliveryRules(String topic) {
+        return !FloodProducer.sendsTo(topic) && !isCompacted(topic);
     }
 
     private void reportDeadLetter(String group, Message message) {
@@ -222,7 +241,7 @@ final class OffsetObserver {
                     if (begin == (before == null ? 0 : before)) {
                         continue;
                     }
-                    if (FloodProducer.sendsTo(topic.name())) {
+                    if (!hasDeliveryRules(topic.name())) {
                         simulation
                                 .checker()
                                 .retention()
@@ -271,7 +290,7 @@ final class OffsetObserver {
         if (leader.state().features().isOn(Feature.DELETION_COUNTS)) {
             List<BrokerProcess> counting = leader.state().queues().trimCount() == 0 ? List.of(leader) : replicas;
             for (TopicView topic : leader.state().topics().all()) {
-                if (!FloodProducer.sendsTo(topic.name())) {
+                if (hasDeliveryRules(topic.name())) {
                     simulation
                             .checker()
                             .onDeletionCountsReported(
@@ -311,6 +330,10 @@ final class OffsetObserver {
     void readQueues(BrokerProcess replica, boolean withFloods) {
         QueueIndex queues = replica.state().queues();
         for (TopicView topic : replica.state().topics().all()) {
+            if (isCompacted(topic.name())) {
+                readCompactedTopic(replica, topic.topicId());
+                continue;
+            }
             boolean isRead = withFloods || !FloodProducer.sendsTo(topic.name());
             for (int queueId = 0; isRead && queueId < topic.queueCount(); queueId++) {
                 long start = queues.minOffset(topic.topicId(), queueId);
@@ -331,6 +354,32 @@ final class OffsetObserver {
                                 wantedEnd,
                                 idsByOffset);
             }
+        }
+    }
+
+    void readCompactedTopic(BrokerProcess replica, int topicId) {
+        QueueIndex queues = replica.state().queues();
+        TopicView topic = replica.state().topics().topic(topicId).orElseThrow();
+        long appliedIndex = replica.log().appliedIndex();
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            long start = queues.minOffset(topicId, queueId);
+            long end = queues.maxOffset(topicId, queueId);
+            List<Copy> copies = read(replica, topicId, queueId, start, end).stream()
+                    .map(KeyedMessages::copyOf)
+                    .toList();
+            long readEnd =
+                    copies.isEmpty() ? start : copies.get(copies.size() - 1).offset() + 1;
+            simulation
+                    .checker()
+                    .compaction()
+                    .onReplicaRead(
+                            replica.machine().id().toString(),
+                            appliedIndex,
+                            appliedIndex == simulation.group().lastIndex(),
+                            new Queue(topic.name(), queueId),
+                            start,
+                            replica.log().isBackfilling() ? readEnd : end,
+                            copies);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.leader;
 import static io.argosy.broker.TestProtos.parse;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.proto.v1.LeasedRun;
 import io.argosy.proto.v1.RangeReceiveResponse;
@@ -48,7 +49,14 @@ final class RangeResponses {
         if (run.hasMessage()) {
             return List.of(parse(Message.parser(), run.getMessage()));
         }
-        CompactBatch batch = CompactBatch.of(ByteBuffer.wrap(run.getBatch().toByteArray()));
+        ByteBuffer bytes = ByteBuffer.wrap(run.getBatch().toByteArray());
+        if (bytes.get(0) != CompactBatch.TYPE_BYTE) {
+            PublishBatch expanded = PublishBatch.of(bytes);
+            return IntStream.range(0, run.getCount())
+                    .mapToObj(i -> parse(Message.parser(), ByteString.copyFrom(expanded.message(i))))
+                    .toList();
+        }
+        CompactBatch batch = CompactBatch.of(bytes);
         var expander = new CompactBatchExpander(batch, batch.decompressBodies().orElseThrow(), "");
         return IntStream.range(0, run.getCount())
                 .mapToObj(i -> parse(Message.parser(), expander.message(i)))

@@ -2,6 +2,7 @@ package io.argosy.broker.simulation.leader;
 
 import io.argosy.broker.simulation.checker.ChosenIdChecker;
 import io.argosy.broker.simulation.checker.SentMessage;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionSizeLimit;
@@ -38,6 +39,7 @@ record Script(
         long durationMillis,
         Duration retention,
         Map<String, RetentionPlan> retentionPlans,
+        List<CompactedTopicPlan> compactedTopics,
         long logBytesMax) {
 
     /** Seeds that differ by a multiple of this number have the same theme, first feature level and kind of producer. */
@@ -95,6 +97,8 @@ record Script(
          * truncate them, faults interrupt every step of a job, and files are damaged.
          */
         HISTORY(12),
+        /** As {@link #HISTORY}, with compacted topics, clients that cross their gaps, and a restore. */
+        COMPACTION(12),
         /** Consumers start late on the backlog of a priority topic. */
         PRIORITY(20),
         /** Messages have a time to live, and consumers start late. */
@@ -117,7 +121,11 @@ record Script(
         }
 
         boolean hasFlood() {
-            return this == FLOOD || this == HISTORY;
+            return this == FLOOD || hasStorageFaults();
+        }
+
+        boolean hasStorageFaults() {
+            return this == HISTORY || this == COMPACTION;
         }
 
         /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
@@ -142,6 +150,9 @@ record Script(
             }
             if (seed % 32 == 30) {
                 return CHOSEN_IDS;
+            }
+            if (seed % 64 == 46) {
+                return COMPACTION;
             }
             if (seed % 64 == 42) {
                 return KAFKA;
@@ -243,6 +254,7 @@ record Script(
                 durationMillis,
                 retention,
                 retentionPlans,
+                compactedTopics,
                 logBytesMax);
     }
 
@@ -258,9 +270,10 @@ record Script(
                                 .contains(scenario))) {
             return Feature.HISTORY_FILES.level() - 1;
         }
-        boolean mayBeOlder = !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.HISTORY)
-                        .contains(scenario)
-                && !scenario.hasRestore();
+        boolean mayBeOlder =
+                !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.HISTORY, Scenario.COMPACTION)
+                                .contains(scenario)
+                        && !scenario.hasRestore();
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
@@ -326,6 +339,7 @@ record Script(
         private final List<TopicPlan> topics = new ArrayList<>();
         private final List<GroupPlan> groups = new ArrayList<>();
         private final Map<String, RetentionPlan> retentionPlans = new TreeMap<>();
+        private final List<CompactedTopicPlan> compactedTopics = new ArrayList<>();
         private int messageCount;
 
         Generator(long seed) {
@@ -335,7 +349,7 @@ record Script(
                 case LONG -> LONG_RUN_MILLIS;
                 case OUTAGE -> OUTAGE_MILLIS;
                 case LEASES -> LEASE_SCENARIO_DURATION_MILLIS;
-                case FLOOD, HISTORY -> FLOOD_SCENARIO_DURATION_MILLIS;
+                case FLOOD, HISTORY, COMPACTION -> FLOOD_SCENARIO_DURATION_MILLIS;
                 case CHOSEN_IDS -> 2 * DEFAULT_RUN_MILLIS;
                 case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
@@ -359,7 +373,7 @@ record Script(
                     addSingleTopicAndGroup(false);
                 case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
                 case REDRIVE -> addSingleTopicAndGroup(true);
-                case FLOOD, HISTORY -> addLowTrafficTopics();
+                case FLOOD, HISTORY, COMPACTION -> addLowTrafficTopics();
                 case PRIORITY -> {
                     topics.add(new TopicPlan("t1", TopicType.PRIORITY, 2 + random.nextInt(3), MessagePolicy.NONE));
                     addGroup("g1", 3, false);
@@ -452,7 +466,7 @@ record Script(
             if (scenario.hasRestore()) {
                 addKillTrimAndRestore();
             }
-            if (scenario == Scenario.HISTORY) {
+            if (scenario.hasStorageFaults()) {
                 addRetentionPlans(logBytesMax);
                 addStorageFaults();
             }
@@ -464,6 +478,9 @@ record Script(
             }
             if (scenario.hasFlood() || scenario == Scenario.SMALL_LOG || scenario == Scenario.NONE) {
                 addTruncations();
+            }
+            if (scenario == Scenario.COMPACTION) {
+                addCompactionSteps();
             }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention =
@@ -477,6 +494,7 @@ record Script(
                     durationMillis,
                     retention,
                     retentionPlans,
+                    compactedTopics,
                     logBytesMax);
         }
 
@@ -561,12 +579,69 @@ record Script(
                         new RetentionPlan(
                                 Duration.ofDays(random.nextBoolean() ? 3 : 30), limitBytes / (4 + random.nextInt(12))));
             }
-            double limitFraction = 0.05 + random.nextDouble(0.37);
+            // Compacted topics share the space for undeletable messages.
+            double limitFraction = 0.05 + random.nextDouble(scenario == Scenario.COMPACTION ? 0.15 : 0.37);
             addStep(
                     0,
                     "a producer fills the archive",
                     (simulation, random) ->
                             new FloodProducer(simulation, FloodProducer.ARCHIVE_TOPIC, limitFraction, random).start());
+        }
+
+        private void addCompactionSteps() {
+            boolean firstIsFifo = random.nextInt(3) == 0;
+            addCompactedTopic(CompactedTopicPlan.draw("table", CleanupPolicy.COMPACT, firstIsFifo, random));
+            addCompactedTopic(CompactedTopicPlan.draw(
+                    "window", CleanupPolicy.COMPACT_DELETE, !firstIsFifo && random.nextBoolean(), random));
+            CompactedTopicPlan loaded = compactedTopics.get(random.nextInt(2));
+            for (int i = random.nextInt(8) == 0 ? 1 + random.nextInt(2) : 0; i > 0; i--) {
+                String name = "B" + i;
+                addStep(
+                        randomFaultTime(),
+                        name + " writes many keys",
+                        (simulation, random) -> new KeyedProducer(simulation, name, loaded, random).load());
+            }
+            for (int i = random.nextInt(3); i > 0; i--) {
+                addStep(
+                        randomTime(),
+                        "an operator truncates window",
+                        (simulation, random) -> simulation.truncate("window", random));
+            }
+            for (int i = 1 + random.nextInt(4); i > 0; i--) {
+                Command.Kind kind = List.of(Command.Kind.ADD_FILE, Command.Kind.COMMIT_FILES, Command.Kind.DROP_FILE)
+                        .get(random.nextInt(3));
+                addStep(
+                        randomFaultTime(),
+                        "a fault interrupts a later " + kind,
+                        (simulation, random) -> simulation.storageFaults().interruptLater(kind, random));
+            }
+            addStep(randomFaultTime(), "all replicas are restored", BrokerSimulation::restoreFromSnapshot);
+        }
+
+        private void addCompactedTopic(CompactedTopicPlan topic) {
+            compactedTopics.add(topic);
+            String producer = "W" + compactedTopics.size();
+            long quietMillis = FLOOD_FAULT_PHASE_MILLIS / 2 + random.nextLong(FLOOD_FAULT_PHASE_MILLIS * 2 / 3);
+            addStep(
+                    0,
+                    producer + " updates " + topic.name(),
+                    (simulation, random) ->
+                            new KeyedProducer(simulation, producer, topic, random).updateUntil(quietMillis));
+            // One consumer group keeps up with the producer, and the other starts behind the gaps.
+            for (long atMillis : List.of(random.nextLong(5_000), 10_000 + random.nextLong(durationMillis - 20_000))) {
+                String group = topic.name() + "-group-" + steps.size();
+                addStep(
+                        atMillis,
+                        group + " begins",
+                        (simulation, random) -> new CompactedTopicConsumer(simulation, group, topic, random).start());
+            }
+            for (var queue : topic.queues()) {
+                boolean usesKafka = random.nextBoolean();
+                addStep(
+                        randomFaultTime(),
+                        "a client reads " + queue,
+                        (simulation, random) -> new CompactedQueueReader(simulation, queue, usesKafka, random).start());
+            }
         }
 
         private Duration randomLongRetention() {
@@ -612,8 +687,8 @@ record Script(
         }
 
         private void addTruncations() {
-            for (int i = random.nextInt(scenario == Scenario.HISTORY ? 4 : 2); i > 0; i--) {
-                String topic = scenario == Scenario.HISTORY && random.nextBoolean()
+            for (int i = random.nextInt(scenario.hasStorageFaults() ? 4 : 2); i > 0; i--) {
+                String topic = scenario.hasStorageFaults() && random.nextBoolean()
                         ? FloodProducer.ARCHIVE_TOPIC
                         : topics.get(random.nextInt(topics.size())).name;
                 addStep(

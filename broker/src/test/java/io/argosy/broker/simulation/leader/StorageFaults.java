@@ -33,6 +33,8 @@ final class StorageFaults {
     private final BrokerSimulation simulation;
     private final Map<Command.Kind, Queue<SplittableRandom>> waitingFaults = new EnumMap<>(Command.Kind.class);
 
+    private final Map<Command.Kind, Integer> sparedCounts = new EnumMap<>(Command.Kind.class);
+
     StorageFaults(BrokerSimulation simulation) {
         this.simulation = simulation;
     }
@@ -42,13 +44,19 @@ final class StorageFaults {
         waitingFaults.computeIfAbsent(kind, any -> new ArrayDeque<>()).add(random);
     }
 
+    /** As {@link #interruptNext}, after some more such commands, so that the fault also hits the later jobs of a pass. */
+    void interruptLater(Command.Kind kind, SplittableRandom random) {
+        sparedCounts.put(kind, random.nextInt(5));
+        interruptNext(kind, random);
+    }
+
     void heal() {
         waitingFaults.clear();
     }
 
     void onPropose(Machine leader, Command.Kind kind) {
         Queue<SplittableRandom> waiting = waitingFaults.get(kind);
-        if (waiting == null || waiting.isEmpty()) {
+        if (waiting == null || waiting.isEmpty() || sparedCounts.merge(kind, -1, Integer::sum) >= 0) {
             return;
         }
         SplittableRandom random = waiting.remove();
