@@ -301,6 +301,7 @@ final class KafkaPermissionsTest {
                 case "current_leader_epoch",
                         "last_fetched_epoch",
                         "replica_id",
+                        "generation_id",
                         "generation_id_or_member_epoch",
                         "num_partitions" -> -1;
                 default -> type.isNullable() ? RandomKafkaMessages.Overrides.NULL : defaultOf(field, type);

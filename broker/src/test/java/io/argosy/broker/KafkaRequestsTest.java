@@ -60,7 +60,7 @@ final class KafkaRequestsTest {
                             .apiKeys())
                     .extracting(api -> ApiMessageType.fromApiKey(api.apiKey()).name + " " + api.minVersion() + "-"
                             + api.maxVersion())
-                    .contains("Produce 0-11", "Fetch 4-17", "FindCoordinator 0-4");
+                    .contains("Produce 0-12", "Fetch 4-17", "FindCoordinator 0-4");
         }
     }
 

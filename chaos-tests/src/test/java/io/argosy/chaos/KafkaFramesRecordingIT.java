@@ -33,7 +33,8 @@ class KafkaFramesRecordingIT {
                         Users.ALL,
                         Users.PASSWORD,
                         "num.partitions=" + FrameSuite.PARTITIONS,
-                        "log.retention.ms=-1");
+                        "log.retention.ms=-1",
+                        "transaction.abort.timed.out.transaction.cleanup.interval.ms=500");
                 Admin admin = kafka.newAdmin()) {
             List<String> observed = FrameSuite.run(
                     kafka.port(),

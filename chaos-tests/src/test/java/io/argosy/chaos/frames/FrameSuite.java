@@ -32,6 +32,7 @@ public final class FrameSuite {
             "produce", ProduceScenarios.class,
             "fetch", FetchScenarios.class,
             "group", GroupScenarios.class,
+            "transaction", TransactionScenarios.class,
             "offset", OffsetScenarios.class);
 
     /** These run afterwards, with access control. */
@@ -72,10 +73,11 @@ public final class FrameSuite {
     public static List<String> run(int port, Consumer<String> topicDeleter, Callable<Integer> accessControl)
             throws Exception {
         try (Scenario startup = new Scenario("startup", port, false, topicDeleter)) {
-            // Kafka sets up its coordinator and its producer IDs on first use.
+            // Kafka sets up its coordinators and its producer IDs on first use.
             startup.awaitSuccess(findCoordinator(startup.group()));
             startup.awaitSuccess(committed(startup.group(), startup.topic()));
             startup.awaitSuccess(initProducerId());
+            startup.awaitSuccess(findCoordinator("startup").setKeyType((byte) 1));
         }
         List<String> lines = new ArrayList<>(run(OPEN_SUBJECTS, name -> new Scenario(name, port, false, topicDeleter)));
         int securedPort = accessControl.call();

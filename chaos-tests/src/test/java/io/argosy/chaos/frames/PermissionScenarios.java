@@ -64,6 +64,19 @@ final class PermissionScenarios {
 
     private PermissionScenarios() {}
 
+    static void forbiddenTransactionalId(Scenario s) {
+        Topic topic = topic(s, "publish");
+        var producer = new TransactionalProducer(s, topic, true).init();
+        Requests.byApi(
+                        producer.initRequest(),
+                        producer.addPartitions(0),
+                        producer.addOffsets(),
+                        producer.offsets(1),
+                        producer.send("a"),
+                        producer.end(true))
+                .forEach((label, request) -> s.observe(label, s.errors(call(s, request))));
+    }
+
     static void forbiddenTopic(Scenario s) {
         Topic topic = topic(s, NONE);
         topicRequests(s, topic).forEach((label, request) -> s.observe(label, call(s, request)));

@@ -78,7 +78,8 @@ final class ResponseFormatter {
                         value = List.of(); // Kafka uses both for "none".
                     }
                     if (!Objects.deepEquals(value, field.get(defaults)) || Objects.equals(value, 0L)) {
-                        fields.add(field.getName() + '=' + formatField(field.getName(), value));
+                        String name = field.getName().replace("partitionErrorCode", "errorCode");
+                        fields.add(name + '=' + formatField(name, value));
                     }
                 }
             }

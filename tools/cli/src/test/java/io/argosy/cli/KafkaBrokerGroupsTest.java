@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -109,6 +110,48 @@ final class KafkaBrokerGroupsTest extends GrowingCluster {
                             other.send(new ProducerRecord<>("spread", "x")).get())
                     .hasCauseInstanceOf(InvalidTopicException.class);
         }
+    }
+
+    @Test
+    @Order(2)
+    void transactionCanUseOnlyTheTopicsOfTheCoordinatorsBrokerGroup() throws Exception {
+        for (String brokerGroup : List.of("g1", "g2")) {
+            admin.createTopics(List.of(placedOn(brokerGroup))).all().get();
+            assertThat(sumQueueField("on-" + brokerGroup, "maxOffset")).containsOnlyKeys(brokerGroup);
+        }
+        assertThatThrownBy(
+                        () -> admin.createTopics(List.of(placedOn("g9"))).all().get())
+                .hasMessageContaining("argosy.broker.group must name");
+        var foreign = new TopicPartition("on-g2", 0);
+        try (var transactional = new KafkaProducer<>(
+                Map.of("bootstrap.servers", addressOf("g2"), "transactional.id", "id"),
+                new StringSerializer(),
+                new StringSerializer())) {
+            transactional.initTransactions();
+            transactional.beginTransaction();
+            assertThatThrownBy(() -> transactional
+                            .send(new ProducerRecord<>(foreign.topic(), "x"))
+                            .get())
+                    .hasCauseInstanceOf(InvalidTopicException.class)
+                    .hasMessageContaining("hosted on broker group g2");
+            transactional.abortTransaction();
+
+            transactional.beginTransaction();
+            transactional.send(new ProducerRecord<>("on-g1", "x")).get();
+            transactional.sendOffsetsToTransaction(
+                    Map.of(new TopicPartition("on-g1", 0), new OffsetAndMetadata(1)), consumer.groupMetadata());
+            transactional.commitTransaction();
+
+            transactional.beginTransaction();
+            assertThatThrownBy(() -> transactional.sendOffsetsToTransaction(
+                            Map.of(foreign, new OffsetAndMetadata(0)), consumer.groupMetadata()))
+                    .hasMessageContaining("invalid topic");
+        }
+        runForJson("topic delete on-g2 --yes");
+    }
+
+    private static NewTopic placedOn(String brokerGroup) {
+        return new NewTopic("on-" + brokerGroup, 1, (short) 1).configs(Map.of("argosy.broker.group", brokerGroup));
     }
 
     @Test

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Response> {
     static final int RECORD_BATCH_VERSION_MIN = 3;
     private static final int ZSTD_VERSION_MIN = 7;
+    private static final int ABORTABLE_VERSION_MIN = 11;
     private static final int IMPLICIT_BEGIN_VERSION_MIN = 12;
 
     /** Only so many errors of a response have a text, so that a request for many partitions gets no huge response. */
@@ -429,6 +430,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     reject(
                             BrokerError.retryLater(
                                     "the transaction could not begin, because the log is busy or the user has too many open transactions"));
+                } else if (cause == TransactionOutcome.Status.NOT_OPEN && call.version() >= ABORTABLE_VERSION_MIN) {
+                    end(KafkaError.TRANSACTION_ABORTABLE, ProducerTransactionHandler.reasonOf(cause));
                 } else {
                     end(ProducerTransactionHandler.codeOf(cause), ProducerTransactionHandler.reasonOf(cause));
                 }

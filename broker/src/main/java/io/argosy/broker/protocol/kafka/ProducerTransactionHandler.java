@@ -40,6 +40,9 @@ final class ProducerTransactionHandler {
     private static final int FENCED_VERSION = 2;
     private static final int INIT_FENCED_VERSION = 4;
 
+    /** The first version of TxnOffsetCommit with TRANSACTION_ABORTABLE, which is not fatal. */
+    private static final int ABORTABLE_VERSION = 4;
+
     private final ProducerTransactionApi coordinator;
     private final ClusterMetadataApi metadata;
 
@@ -146,7 +149,10 @@ final class ProducerTransactionHandler {
                 new CoordinatorCompletion<>(
                         call,
                         staged -> {
-                            KafkaError result = report(call, claim, staged.outcome(), /* knowsFenced= */ false);
+                            KafkaError result =
+                                    staged.outcome().status() == Status.NOT_OPEN && call.version() >= ABORTABLE_VERSION
+                                            ? call.rejected(KafkaError.TRANSACTION_ABORTABLE, reasonOf(Status.NOT_OPEN))
+                                            : report(call, claim, staged.outcome(), /* knowsFenced= */ false);
                             return committed(
                                     request,
                                     queue -> report(call, staged.errors().get(queue), result));

@@ -110,7 +110,7 @@ class KafkaConnectionTest {
                 new ApiVersionsRequestData().setClientSoftwareName("lib").setClientSoftwareVersion("1.0"), 4);
         assertThat(response.apiKeys())
                 .extracting(api -> api.apiKey() + ":" + api.minVersion() + "-" + api.maxVersion())
-                .containsExactly("0:0-11", "1:4-17", "18:0-4");
+                .containsExactly("0:0-12", "1:4-17", "18:0-4");
         client.clientId("a\nb").send(produce(1), 11);
         var call = produces.take();
         assertThat(call.clientSoftware()).isEqualTo("lib");
@@ -188,7 +188,7 @@ class KafkaConnectionTest {
         "064000010001000b, INVALID_FRAME",
         "ffffffff0000000b, INVALID_FRAME",
         "000000090000000b, INVALID_FRAME",
-        "00ffffff0000000c, UNSUPPORTED_API",
+        "00ffffff0000000d, UNSUPPORTED_API",
         "00ffffff00030000, UNSUPPORTED_API"
     })
     void frameIsRejectedByItsPrefixWithoutNeedingMemory(String prefix, String cause) {
