@@ -135,6 +135,7 @@ setup_kafka_clients() {
   done
   from_maven kafka-spring "$sources/spring/pom.xml"
   from_maven kafka-frameworks "$sources/frameworks/pom.xml"
+  from_maven kafka-flink "$sources/flink/pom.xml"
   from_npm kafkajs "$sources/node"
   from_debian kcat usr/bin 'rdkafka|yajl|avro|jansson|snappy'
   [ -e "$tools/sarama/installed" ] || unpack_debian sarama golang golang-go golang-github-shopify-sarama-dev

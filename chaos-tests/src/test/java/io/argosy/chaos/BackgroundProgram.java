@@ -1,9 +1,11 @@
 package io.argosy.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,17 +26,41 @@ final class BackgroundProgram implements AutoCloseable {
 
     /** Waits until the assertion holds, and fails at once if the program ends. */
     void awaitAsserted(ThrowingRunnable assertion) {
+        awaitAsserted(Duration.ofSeconds(1), assertion);
+    }
+
+    void awaitAsserted(Duration pollInterval, ThrowingRunnable assertion) {
         await("see " + log)
                 .atMost(TIMEOUT)
-                .pollInterval(Duration.ofSeconds(1))
+                .pollInterval(pollInterval)
                 .failFast("the program has ended; see " + log, () -> !process.isAlive())
                 .untilAsserted(assertion);
+    }
+
+    /** Returns the values of the complete output lines {@code > LABEL VALUE}. */
+    List<String> reported(String label) throws IOException {
+        String prefix = "> " + label + " ";
+        String output = new String(Files.readAllBytes(log), UTF_8);
+        return output.substring(0, output.lastIndexOf('\n') + 1)
+                .lines()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.substring(prefix.length()))
+                .toList();
     }
 
     /** Lets the program shut down in order. */
     void stop() {
         process.destroy();
+        awaitEnd();
+    }
+
+    void awaitEnd() {
         assertThat(process.onExit()).as("the end of the program; see %s", log).succeedsWithin(TIMEOUT);
+    }
+
+    @Override
+    public String toString() {
+        return log.toString();
     }
 
     @Override

@@ -1,0 +1,63 @@
+package io.argosy.chaos;
+
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toSet;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Compares the deliveries to one consumer with the outcomes that one producer has reported. The producer numbers its
+ * transactions, and one without a reported outcome may be committed or aborted.
+ */
+record KafkaTransactionChecker(String producer, Set<Integer> committed, Set<Integer> aborted) {
+    static final int RECORDS_PER_TRANSACTION = 4;
+
+    /** @param value PRODUCER/TRANSACTION/INDEX */
+    record Delivery(String value, long offset) {
+        int transaction() {
+            return Integer.parseInt(value.split("/", -1)[1]);
+        }
+    }
+
+    /** A redelivery of the same offset is no violation, because most consumers are at-least-once. */
+    List<String> violations(Collection<Delivery> deliveries) {
+        List<String> violations = new ArrayList<>();
+        List<Delivery> stored = own(deliveries);
+        stored.stream().collect(groupingBy(Delivery::value, counting())).forEach((value, copies) -> {
+            if (copies > 1) {
+                violations.add("duplicated " + value);
+            }
+        });
+        Map<Integer, Set<String>> seen =
+                stored.stream().collect(groupingBy(Delivery::transaction, mapping(Delivery::value, toSet())));
+        Set<Integer> numbers = new TreeSet<>(committed);
+        numbers.addAll(seen.keySet());
+        for (int number : numbers) {
+            int count = seen.getOrDefault(number, Set.of()).size();
+            if (aborted.contains(number)) {
+                violations.add("aborted " + producer + "/" + number);
+            } else if (count != RECORDS_PER_TRANSACTION) {
+                violations.add((count == 0 ? "lost " : "partial ") + producer + "/" + number);
+            }
+        }
+        return violations;
+    }
+
+    Set<Integer> deliveredTransactions(Collection<Delivery> deliveries) {
+        return own(deliveries).stream().map(Delivery::transaction).collect(toSet());
+    }
+
+    private List<Delivery> own(Collection<Delivery> deliveries) {
+        return deliveries.stream()
+                .filter(delivery -> delivery.value().startsWith(producer + "/"))
+                .distinct()
+                .toList();
+    }
+}
