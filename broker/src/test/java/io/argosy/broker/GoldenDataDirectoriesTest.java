@@ -11,18 +11,21 @@ import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.ExpiredCounts;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.MessageRowCursor;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.transaction.TransactionalProducer;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
@@ -79,7 +82,7 @@ final class GoldenDataDirectoriesTest {
         LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
         LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
-        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2026-12-31T18:00:00Z");
+        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2026-12-31T21:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -359,6 +362,27 @@ final class GoldenDataDirectoriesTest {
             assertThat(state.consumerGroups().committedOffset(GoldenLevel21Features.COMMITTED_QUEUE))
                     .contains(GoldenLevel21Features.COMMIT);
             assertThat(state.consumerGroups().groups()).contains(GoldenLevel21Features.GROUP);
+        }
+    }
+
+    @Test
+    void featureLevel21DataKeepsCompactionSettingsAndTransactions() throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21, 1)) {
+            ReplicatedState state = replica.replicated();
+            TopicView topic =
+                    state.topics().topic(GoldenLevel21Features.COMPACTED_TOPIC).orElseThrow();
+
+            assertThat(topic.compaction()).isEqualTo(GoldenLevel21Features.COMPACTION);
+            assertThat(state.queues().locate(topic.topicId(), 0, 3, 10))
+                    .map(ConsecutiveMessageRange::isAborted)
+                    .containsExactly(false, true);
+            assertThat(state.transactions().open().values())
+                    .map(TransactionalProducer::transactionalId)
+                    .containsExactly(GoldenLevel21Features.TRANSACTIONAL_ID);
+            assertThat(state.transactions().hasStagedOffset(GoldenLevel21Features.TRANSACTION_QUEUE))
+                    .isTrue();
+            assertThat(state.consumerGroups().committedOffset(GoldenLevel21Features.TRANSACTION_QUEUE))
+                    .contains(new CommittedOffset(0, "m"));
         }
     }
 

@@ -72,7 +72,7 @@ public final class TransactionFixture {
         return apply(TransactionCommand.end(now(), claim, commits, newProtocol, ++lastProducerId));
     }
 
-    /** Sends records to topic 1. A text is the value, and its first letter the key. */
+    /** Sends records to topic 1. A text is the value, and its first character the key. */
     public RecordBatchOutcome.Status send(Claim claim, int queueId, String... texts) {
         List<Long> key = List.of(claim.producerId(), (long) claim.epoch(), (long) queueId);
         var batch = TestRecordBatch.of().producer(claim.producerId(), claim.epoch(), sequences.getOrDefault(key, 0));
