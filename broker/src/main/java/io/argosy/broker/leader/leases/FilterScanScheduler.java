@@ -181,7 +181,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     @Override
     public void onUnmatchedRedeliverySkipped(int queueId, long offset) {
         log.warn(
-                "skipping a delivered, unacknowledged message that no longer matches the filter of any"
+                "skipping a delivered, unacknowledged message that was compacted or no longer matches the filter of any"
                         + " consumer group={} topic={} queueId={} offset={}",
                 group,
                 topic.name(),

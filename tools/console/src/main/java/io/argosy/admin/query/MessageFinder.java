@@ -70,7 +70,7 @@ public final class MessageFinder {
         String reason;
         if (complete) {
             reason = "no message has the ID " + id
-                    + ". The message may have been deleted, or you may lack the describe permission on its topic";
+                    + ". The message may have been deleted or compacted, or you may lack the describe permission on its topic";
         } else {
             reason = "no message with the ID " + id
                     + " was found before the search timed out; use a longer timeout, such as --timeout 5m";
