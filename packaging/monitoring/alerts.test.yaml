@@ -554,6 +554,25 @@ tests:
         exp_alerts:
           - exp_labels: {job: argosy, severity: warning}
             exp_annotations: {summary: "5 transactions are parked because their producers did not resolve them"}
+  - name: ArgosyKafkaTransactionOld
+    interval: 1m
+    input_series:
+      - series: 'argosy_transactions_kafka_oldest_seconds{job="argosy",instance="a:1"}'
+        values: 600 660 0
+      - series: 'argosy_transactions_kafka_oldest_seconds{job="argosy",instance="b:1"}'
+        values: 0x2
+    alert_rule_test:
+      - alertname: ArgosyKafkaTransactionOld
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyKafkaTransactionOld
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: warning}
+            exp_annotations: {summary: "A Kafka transaction has been open for 11m 0s and delays the consumers of its queues"}
+      - alertname: ArgosyKafkaTransactionOld
+        eval_time: 2m
+        exp_alerts: []
   - name: ArgosyDelayedMessagesLate
     interval: 1m
     input_series:

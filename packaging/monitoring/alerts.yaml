@@ -267,6 +267,12 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} transactions are parked because their producers did not resolve them"
+      - alert: ArgosyKafkaTransactionOld
+        expr: max without (instance) (argosy_transactions_kafka_oldest_seconds) > 600
+        labels:
+          severity: warning
+        annotations:
+          summary: "A Kafka transaction has been open for {{ $value | humanizeDuration }} and delays the consumers of its queues"
       - alert: ArgosyDelayedMessagesLate
         expr: max without (instance) (argosy_waiting_overdue_seconds) > 60
         for: 1m

@@ -212,6 +212,8 @@ public final class Broker implements AutoCloseable {
                 "History files that this replica lacks or has found corrupt",
                 () -> history.missingFiles(HistoryFile.State.LIVE).size());
         BackupMetrics.register(metrics, leader.archiver(), state.backup());
+        metrics.registerKafkaTransactions(
+                state.transactions(), () -> leader.leadership().view().isLeader(), replica.context.clock);
         metrics.registerPendingMessages(
                 state.pending(), () -> leader.leadership().view().isLeader(), replica.context.clock);
         metrics.registerGauge(

@@ -213,6 +213,8 @@ class RpcAuthorizationMatrixTest {
                     .addGrants(grant(TestUser.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, resource));
         }
         return settings.addGrants(grant(TestUser.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
+                .addGrants(grant(TestUser.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, "transaction:sink"))
+                .addGrants(grant(TestUser.WATCHER, GrantedAction.GRANTED_ACTION_DESCRIBE, "transaction:sink"))
                 .addGrants(grant(TestUser.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:billing"))
                 .addGrants(grant(TestUser.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
                 .addGrants(grant(TestUser.WRITER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
@@ -412,6 +414,22 @@ class RpcAuthorizationMatrixTest {
             assertPythonGetsPlaceholderRoute(brokers.get(1), caller);
             assertPythonGetsPlaceholderRoute(channel(cluster.namesrv().clientAddress()), caller);
         }
+    }
+
+    @Test
+    void abortOfAKafkaTransactionNeedsManageOnItsId() throws Exception {
+        ManagedChannel broker = channel(cluster.broker(1).clientAddress());
+        var method = AdminGrpc.getFinishTransactionMethod();
+        var own =
+                FinishTransactionRequest.newBuilder().setTransactionalId("sink").build();
+        var other = own.toBuilder().setTransactionalId("other").build();
+
+        assertThat(authorizationOutcome(broker, method, own, headers(TestUser.MANAGER)))
+                .isEqualTo("LET IN");
+        assertThat(authorizationOutcome(broker, method, own, headers(TestUser.WATCHER)))
+                .isEqualTo("PERMISSION_DENIED");
+        assertThat(authorizationOutcome(broker, method, other, headers(TestUser.MANAGER)))
+                .isEqualTo("PERMISSION_DENIED");
     }
 
     /** The Python client hides route errors, so it gets a placeholder route, and the error with its next request. */

@@ -532,6 +532,23 @@ class ConsoleIT {
 
     @Test
     @LongRun
+    void kafkaTransactionIsShownAsTextAndItsAbortNamesItsBeginIndex() throws Exception {
+        openPageWithStubbedResponse("transactions", """
+                list: { items: [{ protocol: 'kafka', state: 'open', transactionalId: '-<img src=x>', brokerGroup: 'g1',
+                  beginIndex: 7, ageMillis: 700000, timeoutMillis: 900000, topics: ['orders'], moreTopics: false }] }
+                """);
+
+        assertThat(browser.text("main"))
+                .contains("-<img src=x>", "orders", "over 10 minutes")
+                .doesNotContain("undefined", "false");
+        browser.click("main .row-actions button");
+        assertThat(browser.text("dialog code"))
+                .isEqualTo("argosy txn abort --yes --broker-group g1 --begin-index 7 -- '-<img src=x>'");
+        browser.evaluate("document.querySelector('dialog').close()");
+    }
+
+    @Test
+    @LongRun
     void undeleteButtonRestoresADeletedTopic() throws Exception {
         cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
         cluster.runCli("topic", "create", "mistake");

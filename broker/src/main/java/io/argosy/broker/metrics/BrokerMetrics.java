@@ -7,6 +7,7 @@ import io.argosy.broker.protocol.common.ProtocolMetrics;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.MajorityWallClock;
@@ -366,6 +367,23 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 "Transactions that are still open after all status checks (leader only), counted up to "
                         + OverdueMessageGauges.PARKED_TRANSACTIONS_MAX,
                 () -> leading.getAsBoolean() ? issue.countTransactionsNoLongerChecked() : 0);
+    }
+
+    public void registerKafkaTransactions(
+            ProducerTransactionTable table, BooleanSupplier leading, InstantSource clock) {
+        registerGauge(
+                "argosy.transactions.kafka.open",
+                "Open Kafka transactions",
+                () -> table.open().size());
+        registerGauge(
+                "argosy.transactions.kafka.oldest.seconds",
+                "Age of the oldest open Kafka transaction (leader only)",
+                () -> {
+                    var oldest = table.open().firstEntry();
+                    return oldest == null || !leading.getAsBoolean()
+                            ? 0
+                            : Math.max(0, clock.millis() - oldest.getValue().beginMillis()) / 1e3;
+                });
     }
 
     /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */

@@ -55,6 +55,18 @@ final class LimitsTable {
                     Unit.BYTES,
                     "broker.protocol.kafka.ResponseEncoder#FIELD_BYTES_MAX"),
             new Limit(
+                    "Bytes in a Kafka transactional ID",
+                    Unit.COUNT,
+                    "wire.name.ResourceNames#TRANSACTIONAL_ID_BYTES_MAX"),
+            new Limit(
+                    "Remembered Kafka transactional IDs",
+                    Unit.COUNT,
+                    "broker.state.transaction.TransactionalIdStore#IDS_MAX"),
+            new Limit(
+                    "Memory for open Kafka transactions",
+                    Unit.BYTES,
+                    "broker.state.transaction.ProducerTransactionTable#OPEN_BYTES_MAX"),
+            new Limit(
                     "User properties per message, except from remoting producers",
                     Unit.COUNT,
                     "wire.name.MessageAttributeRules#PROPERTIES_MAX"),

@@ -40,6 +40,7 @@ public final class FrameSuite {
             "topic", TopicScenarios.class,
             "config", ConfigScenarios.class,
             "compaction", CompactionScenarios.class,
+            "transactionAdmin", TransactionAdminScenarios.class,
             "groupAdmin", GroupAdminScenarios.class,
             "sasl", SaslScenarios.class,
             "permission", PermissionScenarios.class);

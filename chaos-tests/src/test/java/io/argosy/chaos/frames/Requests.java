@@ -49,7 +49,7 @@ final class Requests {
     static int highestVersion(ApiKeys api) {
         return switch (api) {
             case DESCRIBE_CLUSTER, CONSUMER_GROUP_HEARTBEAT, SASL_HANDSHAKE, INCREMENTAL_ALTER_CONFIGS -> 1;
-            case SASL_AUTHENTICATE, ALTER_CONFIGS, DELETE_GROUPS, DELETE_RECORDS -> 2;
+            case SASL_AUTHENTICATE, ALTER_CONFIGS, DELETE_GROUPS, DELETE_RECORDS, LIST_TRANSACTIONS -> 2;
             case CREATE_PARTITIONS -> 3;
             case ADD_PARTITIONS_TO_TXN -> 3;
             case ADD_OFFSETS_TO_TXN -> 4;

@@ -21,9 +21,9 @@ final class TransactionalProducer {
     private final Scenario scenario;
     private final Topic topic;
     private final boolean newProtocol;
-    private final String id;
+    final String id;
     final String group;
-    private long producerId = -1;
+    long producerId = -1;
     private short epoch = -1;
     private int sequence;
 

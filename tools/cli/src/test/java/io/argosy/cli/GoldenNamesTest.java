@@ -116,6 +116,7 @@ final class GoldenNamesTest {
                     "txn list",
                     "txn commit x",
                     "txn rollback x",
+                    "txn abort x --yes",
                     "cluster status",
                     "raft status",
                     "raft flush async",

@@ -92,6 +92,7 @@ final class HealthIssueCoverageTest {
             entry("DISJOINT_SUBSCRIPTIONS", "mixed"),
             entry("NOT_KNOWN", "lost"),
             entry("PARKED", ""),
+            entry("OLD_KAFKA_TRANSACTION", ""),
             entry("LETTERS_AGAIN", "again"),
             entry("LETTERS", "letters"),
             entry("FAILURE", "fails"),
@@ -102,6 +103,7 @@ final class HealthIssueCoverageTest {
             entry("STARVED_LEVEL", "filtered"),
             entry("WILDCARD_TAG", "filtered"),
             entry("EXPIRED_BACKLOG", "filtered"),
+            entry("BLOCKING_TRANSACTION", "filtered"),
             entry("STAYS", "stays"),
             entry("LATE", "late"),
             entry("SHRINKS", "shrinks"),
@@ -126,7 +128,8 @@ final class HealthIssueCoverageTest {
     private static final Map<String, String> LIST_KIND_BY_EXPLAIN_KIND = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
 
     /** These kinds need the description of one consumer group, so lists omit them. */
-    private static final Set<String> DESCRIPTION_BASED_KINDS = Set.of("WILDCARD_TAG", "EXPIRED_BACKLOG");
+    private static final Set<String> DESCRIPTION_BASED_KINDS =
+            Set.of("WILDCARD_TAG", "EXPIRED_BACKLOG", "BLOCKING_TRANSACTION");
 
     /** These kinds need rates. With a single sample, the consumer group is only reported as lagging. */
     private static final Set<String> RATE_BASED_KINDS = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
@@ -288,6 +291,13 @@ final class HealthIssueCoverageTest {
                         .json()
                         .has("lateAt"))
                 .isFalse();
+    }
+
+    @Test
+    void controlCharactersOfATransactionalIdAreEscaped() {
+        cluster.setVisibleBrokerGroups("shop");
+
+        run("txn list").assertOutContains("two\\nlines");
     }
 
     @Test

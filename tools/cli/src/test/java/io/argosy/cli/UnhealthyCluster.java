@@ -6,6 +6,7 @@ import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.BackupGap;
 import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.Catchup;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
@@ -28,6 +29,7 @@ import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.GroupTopicFigures;
 import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.KafkaTransaction;
 import io.argosy.proto.v1.LevelLag;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListClientsResponse;
@@ -370,6 +372,9 @@ public final class UnhealthyCluster implements AutoCloseable {
         if (request instanceof ListTransactionsRequest) {
             return Optional.of(ListTransactionsResponse.newBuilder()
                     .addTransactions(TransactionInfo.newBuilder().setParked(true))
+                    .addKafkaTransactions(KafkaTransaction.newBuilder()
+                            .setTransactionalId("two\nlines")
+                            .setAgeMillis(601_000))
                     .build());
         }
         if (request instanceof DescribeGroupRequest group && group.getName().equals("fails")) {
@@ -383,6 +388,11 @@ public final class UnhealthyCluster implements AutoCloseable {
                     .addAbsentFilters(AbsentFilter.newBuilder().setMessages(5))
                     .addFilters(GroupFilter.newBuilder().setExpression("a.*"))
                     .addExpired(ExpiredCount.newBuilder().setWaiting(2))
+                    .addBlockingTransactions(BlockingTransaction.newBuilder()
+                            .setTransaction(KafkaTransaction.newBuilder()
+                                    .setTransactionalId("sink-1")
+                                    .setAgeMillis(90_000)
+                                    .setTimeoutMillis(600_000)))
                     .build());
         }
         if (request instanceof ListClientsRequest clients && clients.getGroup().equals("fewer")) {

@@ -3,6 +3,7 @@ package io.argosy.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.AbortKafkaTransaction;
 import io.argosy.admin.change.AlterTopic;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.ConfigureGroup;
@@ -95,6 +96,7 @@ final class ChangeRequestDecoder {
             new Operation("timer recall", 1, "", r -> new RecallDelayedMessage(r.resourceName())),
             new Operation("txn commit", 1, "", r -> new EndTransaction(r.resourceName(), true)),
             new Operation("txn rollback", 1, "", r -> new EndTransaction(r.resourceName(), false)),
+            new Operation("txn abort", 1, "--begin-index --yes", ChangeRequestDecoder::decodeAbort),
             new Operation("raft transfer", 0, "--to", ChangeRequestDecoder::decodeLeadershipTransfer));
 
     private final Operation operation;
@@ -255,6 +257,16 @@ final class ChangeRequestDecoder {
     private ClusterChange decodeDeleteOffsets() {
         CommandFailure.throwUsageErrorIf(!hasFlag("--yes"), "--yes is required");
         return new DeleteGroupOffsets(resourceName(), positionalArgs.get(1));
+    }
+
+    private ClusterChange decodeAbort() {
+        CommandFailure.throwUsageErrorIf(!hasFlag("--yes"), "--yes is required");
+        try {
+            return new AbortKafkaTransaction(
+                    resourceName(), Long.parseLong(option("--begin-index").orElse("0")));
+        } catch (NumberFormatException e) {
+            throw invalidValue("--begin-index", "a long");
+        }
     }
 
     private ClusterChange decodeRedrive() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.AbortKafkaTransaction;
 import io.argosy.admin.change.EndTransaction;
 import io.argosy.admin.change.RedriveDeadLetters;
 import io.argosy.admin.change.UndoDeletion;
@@ -67,6 +68,8 @@ class ChangeRequestDecoderTest {
                         .decodeChange())
                 .isEqualTo(new RedriveDeadLetters("billing", true, "", "a=1", 5, true));
         assertThat(decode("txn rollback t").decodeChange()).isEqualTo(new EndTransaction("t", false));
+        assertThat(decode("txn abort --yes --begin-index 7 -- -t").decodeChange())
+                .isEqualTo(new AbortKafkaTransaction("-t", 7));
         assertThat(decode("raft transfer --broker-group g2 --to 3").brokerGroups())
                 .containsExactly("g2");
     }

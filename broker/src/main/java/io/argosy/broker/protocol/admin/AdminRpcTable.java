@@ -273,8 +273,12 @@ final class AdminRpcTable {
         addUnauditedRpc(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::listTransactions);
         addRpc(
                 AdminGrpc.getFinishTransactionMethod(),
-                RequiredAccess.permissions(request -> permissionsForPendingMessageHandle(request.getTransactionId())),
-                AuditRule.of("end transaction"),
+                RequiredAccess.permissions(
+                        request -> request.getTransactionalId().isEmpty()
+                                ? permissionsForPendingMessageHandle(request.getTransactionId())
+                                : List.of(AccessPermission.forAction(
+                                        Action.MANAGE, Resource.TRANSACTION, request.getTransactionalId()))),
+                new AuditRule<>("end transaction", Map.of("transactional_id", "transaction:"), false, request -> false),
                 transactions::endTransaction);
 
         ReplicaAdminHandler replica = new ReplicaAdminHandler(dependencies, features, clock);

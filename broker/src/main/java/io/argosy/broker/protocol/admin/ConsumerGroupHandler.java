@@ -180,6 +180,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
         List<QueueView> queues = found.get().queues();
+        response.addAllBlockingTransactions(
+                new KafkaTransactionHandler(dependencies, clock, call.caller()).blocking(queues));
         for (QueueView queue : response.getUsesKafka() ? withEmptyQueues(request.getName(), queues) : queues) {
             GroupQueueInfo.Builder info = response.addQueuesBuilder()
                     .setTopic(topicName(queue.topicId()))

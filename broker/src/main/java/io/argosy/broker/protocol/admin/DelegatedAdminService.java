@@ -4,6 +4,7 @@ import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.TopicInfo;
@@ -70,6 +71,11 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
     @Override
     public TopicDefaults topicDefaults() {
         return dependencies.leader().topicDefaults();
+    }
+
+    @Override
+    public ProducerTransactionTable transactions() {
+        return dependencies.state().transactions();
     }
 
     @Override

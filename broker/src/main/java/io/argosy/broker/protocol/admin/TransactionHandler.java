@@ -43,10 +43,18 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                     .ifPresent(message -> response.addTransactions(toProto(message, nowMillis, parked, redaction)));
             return true;
         });
-        response.setStatus(statusOfListResponse(request, response.getTransactionsCount(), more[0]));
+        boolean moreKafka = kafka(call).addTo(response, limit) && !request.getParked();
+        response.setStatus(
+                moreKafka && !more[0]
+                        ? statusOfListResponse(request, response.getKafkaTransactionsCount(), true)
+                        : statusOfListResponse(request, response.getTransactionsCount(), more[0]));
         ListTransactionsResponse here = response.build();
         response.getTransactionsBuilderList().forEach(builder -> builder.setWithoutLeader(true));
         call.runOnLeaderWithFallback(response.build(), () -> call.respond(here));
+    }
+
+    private KafkaTransactionHandler kafka(AdminCall<?> call) {
+        return new KafkaTransactionHandler(dependencies, clock, call.caller());
     }
 
     /**
@@ -86,6 +94,10 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     void endTransaction(FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
+        if (!request.getTransactionalId().isEmpty()) {
+            call.runOnLeader(() -> kafka(call).abort(request, call));
+            return;
+        }
         Optional<RecallHandle> id = RecallHandle.decode(request.getTransactionId());
         if (id.isEmpty() || !id.get().brokerGroup().equals(dependencies.groupName())) {
             call.end(AdminResponses.invalid(

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.common;
 
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
@@ -21,6 +22,9 @@ public interface DelegatedAdmin {
     <Q, A> CompletableFuture<A> call(PassedOnBy caller, BrokerGroup target, MethodDescriptor<Q, A> method, Q request);
 
     TopicDefaults topicDefaults();
+
+    /** Returns the Kafka transactions as this replica has applied them, for reading. */
+    ProducerTransactionTable transactions();
 
     /** Returns a topic of this replica as the admin service describes it, without its grace periods. */
     TopicInfo describe(TopicView topic);

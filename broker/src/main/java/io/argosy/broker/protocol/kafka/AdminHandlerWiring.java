@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.kafka;
 
+import static io.argosy.broker.protocol.kafka.KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
 import static io.argosy.broker.protocol.kafka.KafkaError.COORDINATOR_NOT_AVAILABLE;
 import static io.argosy.broker.protocol.kafka.KafkaError.NOT_CONTROLLER;
 import static io.argosy.broker.protocol.kafka.KafkaError.NOT_COORDINATOR;
@@ -30,6 +31,17 @@ record AdminHandlerWiring(
         add(DescribeGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
         add(DeleteGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::delete);
         add(OffsetDelete.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::deleteOffsets);
+        add(
+                ListTransactions.API,
+                COORDINATOR_LOAD_IN_PROGRESS,
+                TransactionAdminHandler::new,
+                TransactionAdminHandler::list);
+        add(DescribeTransactions.API, NOT_COORDINATOR, TransactionAdminHandler::new, TransactionAdminHandler::describe);
+        add(
+                DescribeProducers.API,
+                NOT_LEADER_OR_FOLLOWER,
+                TransactionAdminHandler::new,
+                TransactionAdminHandler::describeProducers);
     }
 
     private <H, Q, R> void add(

@@ -21,7 +21,16 @@ record LimitResponses(int version) {
 
     /** The response fields that name the subject of an error. */
     private static final Set<String> KEYS = Set.of(
-            "name", "topic", "topicId", "index", "partitionIndex", "groupId", "key", "resourceType", "resourceName");
+            "name",
+            "topic",
+            "topicId",
+            "index",
+            "partitionIndex",
+            "groupId",
+            "key",
+            "resourceType",
+            "resourceName",
+            "transactionalId");
 
     /** Rejects a request, of which only the start may be known. */
     static <R> void reject(Object request, KafkaCall<R> call, String reason) {

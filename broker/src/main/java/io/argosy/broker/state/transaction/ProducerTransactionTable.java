@@ -94,9 +94,9 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         return producer.issueIndex() > restoreIndex;
     }
 
-    /** Visits what {@link #find} returns, by ID, until the visitor returns false. Blocks on the state store. */
-    public void scan(Predicate<TransactionalProducer> visitor) {
-        ids.scan(producer -> !isAfterRestore(producer) || visitor.test(producer));
+    /** Visits what {@link #find} returns, from an ID on, until the visitor returns false. Blocks on the state store. */
+    public void scan(String fromId, Predicate<TransactionalProducer> visitor) {
+        ids.scan(fromId, producer -> !isAfterRestore(producer) || visitor.test(producer));
     }
 
     /** Returns a view of the producers with an open transaction, by its begin index. It can be ahead of {@link #find}. */
@@ -114,6 +114,11 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         return open != null
                 && open.epoch() == claim.epoch()
                 && open.transactionalId().equals(claim.transactionalId());
+    }
+
+    /** Returns the queues that have records of the producer's open transaction, with the offset of the first. */
+    public Map<TransactionalRanges.Queue, Long> firstOffsetsOf(TransactionalProducer producer) {
+        return ranges.firstOffsetsOf(producer.beginIndex());
     }
 
     /** Returns whether an open transaction has staged an offset. Ask before reading the committed offset. */

@@ -76,11 +76,11 @@ public final class TransactionalIdStore {
         return findRow(id).map(Row::producer);
     }
 
-    /** Visits all IDs in the order of their bytes, until the visitor returns false. */
-    void scan(Predicate<TransactionalProducer> visitor) {
+    /** Visits the IDs in the order of their bytes, until the visitor returns false. */
+    void scan(String fromId, Predicate<TransactionalProducer> visitor) {
         store.scan(
                 Family.RECENT_IDS,
-                new byte[] {ID_ROW},
+                idKey(fromId),
                 new byte[] {ID_ROW + 1},
                 (key, value) -> visitor.test(Row.decode(new String(key, 1, key.length - 1, UTF_8), value).producer));
     }

@@ -294,7 +294,7 @@ class ProducerTransactionTableTest {
         };
         Supplier<List<String>> names = () -> {
             List<String> found = new ArrayList<>();
-            ids.scan(producer -> found.add(producer.transactionalId()));
+            ids.scan("", producer -> found.add(producer.transactionalId()));
             return found;
         };
         Stream.of("a1", "b-open", "b1", "b2").forEach(id -> put.accept(id, Duration.ZERO));

@@ -284,6 +284,8 @@ public final class MetricCatalog {
                     "argosy_transactions_parked",
                     "Parked transactions: those still open 456 seconds after their message was stored,"
                             + " counted up to 10,000 (leader only)"),
+            gauge("argosy_transactions_kafka_open", "Open Kafka transactions"),
+            gauge("argosy_transactions_kafka_oldest_seconds", "Age of the oldest open Kafka transaction (leader only)"),
             gauge(
                     "argosy_backup_state",
                     "State of the backup: 0 off, 1 starting, 2 archiving, 3 failing, 4 diverged, 5 handing over, 6 handed"

@@ -3,21 +3,31 @@ package io.argosy.cli.messages;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.AbortKafkaTransaction;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.EndTransaction;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.query.ListTransactions;
+import io.argosy.cli.basics.ConfirmationOption;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
+import io.argosy.cli.output.TerminalTable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy txn}: lists open transactions, and commits or rolls them back. */
+/** {@code argosy txn}: lists open transactions, and ends them. */
 @Command(
         name = "txn",
-        description = "Lists open transactions, and commits or rolls them back.",
-        subcommands = {TxnCommand.ListOpen.class, TxnCommand.Commit.class, TxnCommand.Rollback.class},
+        description = "Lists open transactions, and commits, rolls back or aborts them.",
+        subcommands = {
+            TxnCommand.ListOpen.class,
+            TxnCommand.Commit.class,
+            TxnCommand.Rollback.class,
+            TxnCommand.Abort.class
+        },
         footer = "argosy txn list --parked")
 public final class TxnCommand extends ParentCommand {
 
@@ -30,6 +40,8 @@ public final class TxnCommand extends ParentCommand {
                         + " producer is connected.",
                 "A transaction that has been open for more than 7 minutes is called parked. If the"
                         + " producer does not resolve a parked transaction, commit it or roll it back yourself.",
+                "Kafka transactions follow in a table of their own. They end at their timeout, and are never parked."
+                        + " You see them only with a permission on their transactional ID.",
                 "Exits with code 5 if a broker group could not be queried."
             },
             footer = "argosy txn list --parked")
@@ -40,7 +52,7 @@ public final class TxnCommand extends ParentCommand {
         @Option(
                 names = {"-n", "--count"},
                 paramLabel = "N",
-                description = "Maximum number of transactions per broker group (default: 100)")
+                description = "Maximum number of transactions per protocol and broker group (default: 100)")
         private int count = 100;
 
         @Override
@@ -50,9 +62,16 @@ public final class TxnCommand extends ParentCommand {
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-            var rows = new ListTransactions(parkedOnly, count).run(admin, fanOut);
-            connection.output().printList(rows);
-            connection.warnIfLimitReached(rows.items().size(), "--count", count);
+            var report = new ListTransactions(parkedOnly, count).run(admin, fanOut);
+            connection
+                    .output()
+                    .printList("Transaction", report.items(), () -> report.renderTables(TerminalTable.width()));
+            connection.warnIfLimitReached(
+                    Math.max(
+                            report.rocketmq().items().size(),
+                            report.kafka().items().size()),
+                    "--count",
+                    count);
         }
     }
 
@@ -87,6 +106,41 @@ public final class TxnCommand extends ParentCommand {
         @Override
         boolean isCommit() {
             return false;
+        }
+    }
+
+    @Command(
+            name = "abort",
+            description = {
+                "Aborts the open transaction of a Kafka producer, as its timeout would.",
+                "Its records are never delivered, its consumer offsets are discarded, and the producer gets an error."
+                        + " If a Flink checkpoint includes the transaction, Flink does not send the records again."
+            },
+            footer = "argosy txn abort billing-1 --yes")
+    static final class Abort extends ClusterChangeCommand {
+        @Parameters(
+                paramLabel = "TRANSACTIONAL_ID",
+                description = "The producer's transactional.id, as shown by 'argosy txn list'")
+        private String id = "";
+
+        @Option(
+                names = "--begin-index",
+                paramLabel = "INDEX",
+                description =
+                        "Abort only the transaction that 'argosy txn list' shows with this index, and no later one")
+        private long beginIndex;
+
+        @Mixin
+        private final ConfirmationOption confirmation = new ConfirmationOption();
+
+        @Override
+        protected ClusterChange change() {
+            var change = new AbortKafkaTransaction(id, beginIndex);
+            confirmation.requireConfirmed(
+                    connection.clusterLabel(),
+                    () -> "this permanently discards the records of the open transaction of "
+                            + ControlCharEscaper.escape(id));
+            return change;
         }
     }
 }

@@ -19,7 +19,7 @@ public final class TerminalTable {
         return TextTable.render(headings, rows, width());
     }
 
-    static int width() {
+    public static int width() {
         return new UsageMessageSpec().width(TextTable.UNLIMITED).autoWidth(true).width();
     }
 }

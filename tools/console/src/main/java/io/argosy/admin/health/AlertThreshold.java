@@ -28,6 +28,7 @@ public enum AlertThreshold {
     BACKUP_LAG_SECONDS(300, "ArgosyBackupLags"),
     STANDBY_LAG_SECONDS(300, "ArgosyStandbyLags"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
+    KAFKA_TRANSACTION_SECONDS(600, "ArgosyKafkaTransactionOld"),
     /** The average wait for a retry at which the alert fires. The built-in health checks report every pending retry. */
     RETRY_WAIT_SECONDS(60, "ArgosyRetriesPending"),
     /**

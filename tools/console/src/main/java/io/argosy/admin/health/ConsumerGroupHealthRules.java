@@ -8,14 +8,17 @@ import static io.argosy.admin.format.TextFormatting.formatTimeSpan;
 import static io.argosy.admin.format.TextFormatting.quoteTrailingShellArgs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.AggregatedGroupStats.Backlog;
 import io.argosy.admin.health.GroupMeasurements.DisconnectedConsumer;
 import io.argosy.proto.v1.AbsentFilter;
+import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.ExpiredCount;
 import io.argosy.proto.v1.FailingMessage;
 import io.argosy.proto.v1.GroupFailure;
+import io.argosy.proto.v1.KafkaTransaction;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.wire.name.ResourceNames;
@@ -38,6 +41,9 @@ import java.util.stream.Stream;
 public final class ConsumerGroupHealthRules {
 
     private static final int FAILURES_SHOWN_MAX = 3;
+
+    /** Every Kafka transaction delays consumers briefly. */
+    private static final long BLOCKING_MILLIS_MIN = 5000;
 
     private final GroupMeasurements measurements;
     private final AggregatedGroupStats stats;
@@ -153,8 +159,12 @@ public final class ConsumerGroupHealthRules {
                         stats.pause().isEmpty() && !stats.backoffByTopic().containsKey(level.topic()))
                 .limit(FAILURES_SHOWN_MAX)
                 .forEach(level -> issues.add(starvedLevelIssue(level)));
-        // List a pause first, because it explains the other issues.
+        itemsOfGroupDescription(DescribeGroupResponse::getBlockingTransactionsList)
+                .filter(blocking -> blocking.getTransaction().getAgeMillis() >= BLOCKING_MILLIS_MIN)
+                .forEach(blocking -> issues.add(blockingTransactionIssue(blocking)));
+        // List a pause and an open transaction first, because they explain the other issues.
         issues.sort(Comparator.comparing((HealthIssue issue) -> issue.kind() != HealthIssueKind.PAUSED)
+                .thenComparing(issue -> issue.kind() != HealthIssueKind.BLOCKING_TRANSACTION)
                 .thenComparing(HealthIssue::kind));
         return issues;
     }
@@ -376,6 +386,36 @@ public final class ConsumerGroupHealthRules {
                         .put("topic", count.getTopic())
                         .put("messages", count.getWaiting())
                         .put("more", count.getMoreWaiting()));
+    }
+
+    private HealthIssue blockingTransactionIssue(BlockingTransaction blocking) {
+        KafkaTransaction open = blocking.getTransaction();
+        String id = open.getTransactionalId();
+        double seconds = open.getAgeMillis() / 1e3;
+        double timeoutSeconds = open.getTimeoutMillis() / 1e3;
+        return issue(
+                HealthIssueKind.BLOCKING_TRANSACTION,
+                (id.isEmpty()
+                                ? "A Kafka transaction whose ID you may not see"
+                                : "The Kafka transaction of " + ControlCharEscaper.escape(id))
+                        + " has been open for " + formatTimeSpan(seconds) + ", and holds back queue "
+                        + blocking.getQueueId()
+                        + " of " + blocking.getTopic() + " at offset " + blocking.getOffset() + ". Its timeout is "
+                        + formatTimeSpan(timeoutSeconds) + ".",
+                "Wait, or restart its producer. Flink commits only at checkpoints."
+                        + (id.isEmpty()
+                                ? ""
+                                : " To discard its records permanently: argosy txn abort --begin-index "
+                                        + open.getBeginIndex() + " "
+                                        + ControlCharEscaper.escape(quoteTrailingShellArgs(id))),
+                issueDetails()
+                        .put("transactionalId", id)
+                        .put("beginIndex", open.getBeginIndex())
+                        .put("topic", blocking.getTopic())
+                        .put("queueId", blocking.getQueueId())
+                        .put("offset", blocking.getOffset())
+                        .put("seconds", seconds)
+                        .put("timeoutSeconds", timeoutSeconds));
     }
 
     private HealthIssue starvedLevelIssue(StarvedLevel starved) {

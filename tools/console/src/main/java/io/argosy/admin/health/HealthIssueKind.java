@@ -48,6 +48,8 @@ public enum HealthIssueKind {
 
     NOT_KNOWN(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     PARKED(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyTransactionsParked"),
+    OLD_KAFKA_TRANSACTION(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyKafkaTransactionOld"),
+    BLOCKING_TRANSACTION(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyKafkaTransactionOld"),
     EXPIRED_BACKLOG(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LETTERS_AGAIN(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),
     LETTERS(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),

@@ -269,6 +269,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                             failures().stream().map(FailureCountRow::failure).toList())
                     .addAllRefusedFilters(collectItems(DescribeGroupResponse::getRefusedFiltersList))
                     .addAllAbsentFilters(collectItems(DescribeGroupResponse::getAbsentFiltersList))
+                    .addAllBlockingTransactions(collectItems(DescribeGroupResponse::getBlockingTransactionsList))
                     .putAllInFlightByClient(inFlightByClient())
                     .build();
         }

@@ -6,6 +6,7 @@ import io.argosy.admin.ParallelRequests;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.health.AggregatedGroupStats;
+import io.argosy.admin.health.AlertThreshold;
 import io.argosy.admin.health.ConsumerGroupHealthRules;
 import io.argosy.admin.health.DeadLetterTotals;
 import io.argosy.admin.health.GroupMeasurements;
@@ -91,17 +92,31 @@ final class StoredDataHealthCheck {
         return new Group(group.name(), group.uuid(), group.term(), Optional.empty(), replicas);
     }
 
-    /** Checks for parked transactions. Any replica can list them, even without a leader. */
+    /** Checks for parked transactions and old Kafka transactions. Any replica can list them, even without a leader. */
     private void checkTransactions(List<Group> asked) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(true)
                 .setLimit(PARKED_TRANSACTIONS_MAX)
                 .build();
-        List<TransactionInfo> parked = queryAll(
+        var responses = queryAll(
                 asked,
                 "transactions",
-                brokerGroup -> admin.request(brokerGroup, stub -> stub.listTransactions(request))
-                        .getTransactionsList());
+                brokerGroup -> List.of(admin.request(brokerGroup, stub -> stub.listTransactions(request))));
+        responses.stream()
+                .flatMap(response -> response.getKafkaTransactionsList().stream())
+                .mapToDouble(open -> open.getAgeMillis() / 1e3)
+                .filter(age -> age > AlertThreshold.KAFKA_TRANSACTION_SECONDS.value())
+                .max()
+                .ifPresent(age -> issues.add(new HealthIssue(
+                        HealthIssueKind.OLD_KAFKA_TRANSACTION,
+                        "",
+                        "A Kafka transaction has been open for " + TextFormatting.formatTimeSpan(age)
+                                + ", and delays the consumers of its queues.",
+                        "Find out why its producer does not commit. To see its ID: argosy txn list",
+                        JsonDocuments.newObject().put("seconds", age))));
+        List<TransactionInfo> parked = responses.stream()
+                .flatMap(response -> response.getTransactionsList().stream())
+                .toList();
         if (parked.isEmpty()) {
             return;
         }

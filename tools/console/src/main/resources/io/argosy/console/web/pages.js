@@ -407,22 +407,29 @@ routes.timers = () => page('timers', null, L('Delayed', '延时消息'), ['argos
 // ---------------------------------------------------------------- transactions
 
 routes.transactions = () => page('transactions', null, L('Transactions', '事务'), ['argosy', 'txn', 'list'], a => {
-  const list = a.list.items || [], parked = list.filter(t => t.state === 'parked').length;
+  const all = a.list.items || [], list = all.filter(t => t.protocol !== 'kafka'), kafka = all.filter(t => t.protocol === 'kafka'), parked = list.filter(t => t.state === 'parked').length;
   // The server truncates the list at `a.most` and does not count the rest.
-  const count = value => b(list.length >= a.most ? L(`${n(value)} or more`, `至少 ${n(value)}`) : n(value));
+  const count = value => b(list.length >= a.most || (!parked && kafka.length >= a.most) ? L(`${n(value)} or more`, `至少 ${n(value)}`) : n(value));
   const end = (t, commit) => () => ({
     title: commit ? say('Deliver {k} to {t}', '把 {k} 投递到 {t}', { k: keyOf(t), t: t.topic }) : say('Discard {k} instead of delivering it to {t}', '不再把 {k} 投递到 {t}', { k: keyOf(t), t: t.topic }),
     text: [commit ? L('Commit only if the local transaction of the application succeeded. Check its database first. Consumers then receive the message.', '请先查看应用的数据库：这条消息所说的业务已经保存，才可以提交。提交后消费者会收到它。')
       : L('Roll back only if the local transaction of the application did not succeed. Check its database first. The message is then discarded.', '请先查看应用的数据库：这条消息所说的业务没有保存，才可以回滚。回滚后消费者不会收到它。'), bodyOf(t)],
     command: () => ['argosy', 'txn', commit ? 'commit' : 'rollback', ...positional(t.transactionId)], undo: L('This cannot be undone.', '此操作无法撤销。'), verb: commit ? L('Commit and deliver', '提交并投递') : L('Roll back and discard', '回滚并丢弃'), done: commit ? L('Committed.', '已提交。') : L('Rolled back.', '已回滚。'),
   });
+  const abort = t => () => ({
+    title: say('Abort the transaction of {id}', '中止 {id} 的事务', { id: name(t.transactionalId) }),
+    text: L('Its records are never delivered, its consumer offsets are discarded, and the producer gets an error. If a Flink checkpoint includes the transaction, Flink does not send the records again.', '它的记录不会被投递，它的消费位点会被丢弃，生产者会收到错误。如果 Flink 的检查点已包含该事务，Flink 不会重新发送这些记录。'),
+    command: () => ['argosy', 'txn', 'abort', '--yes', '--broker-group', t.brokerGroup, '--begin-index', String(t.beginIndex), ...positional(t.transactionalId)], undo: L('This cannot be undone.', '此操作无法撤销。'), verb: L('Abort and discard', '中止并丢弃'), done: L('Aborted.', '已中止。'),
+  });
   return [
     pageHeader({ title: L('Transactions', '事务'), cli: ['argosy', 'txn', 'list'],
-      sentence: parked ? say('{n} parked {t} your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction needs', 'transactions need') }) : list.length ? say('{n} {t} open. No action is needed.', '有 {n} 个事务进行中，会自行结束。', { n: count(list.length), t: one(list.length, 'transaction is', 'transactions are') }) : none(a, 'There are no open transactions.', '没有进行中的事务。', 'There are no open transactions that you have permission to view.', '没有您可以查看的进行中事务。'),
+      sentence: parked ? say('{n} parked {t} your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction needs', 'transactions need') }) : kafka.some(t => t.ageMillis > 600000) ? L('A Kafka transaction has been open for over 10 minutes, and delays the consumers of its queues.', '有 Kafka 事务已进行超过 10 分钟，推迟了其队列的消费者。') : all.length ? say('{n} {t} open. No action is needed.', '有 {n} 个事务进行中，会自行结束。', { n: count(all.length), t: one(all.length, 'transaction is', 'transactions are') }) : none(a, 'There are no open transactions.', '没有进行中的事务。', 'There are no open transactions that you have permission to view.', '没有您可以查看的进行中事务。'),
       more: parked > 0 && L('No producer reported an outcome in the transaction status checks.', '没有生产者能说明它们的结果。') }),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'State', zh: '状态' }, { en: 'Topic', zh: '主题' }, { en: 'Age', zh: '已有', num: true }, { en: 'Status checks', zh: '回查次数', num: true, less: true }, { en: '', zh: '', acts: true }],
       list.map(t => [keyLink(t), t.state === 'parked' ? state('late', L('parked', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), duration(t.ageMillis / 1000), n(t.checks),
         t.state === 'parked' && h('span.pair', {}, actionButton(L('Commit …', '提交……'), end(t, true)), actionButton(L('Roll back …', '回滚……'), end(t, false)))]), L('Transactions', '事务'))),
+    kafka.length > 0 && section(L('Kafka transactions', 'Kafka 事务'), 12, table([{ en: 'Transactional ID', zh: '事务 ID', wide: true }, { en: 'Topics', zh: '主题' }, { en: 'Age', zh: '已有', num: true }, { en: 'Timeout', zh: '超时时间', num: true }, { en: '', zh: '', acts: true }],
+      kafka.map(t => [name(t.transactionalId), [t.topics.map(topic => h('div', {}, name(topic, link('topics', topic)))), t.moreTopics && '…'], duration(t.ageMillis / 1000), duration(t.timeoutMillis / 1000), actionButton(L('Abort …', '中止……'), abort(t))]), L('Kafka transactions', 'Kafka 事务'))),
   ];
 });
 
