@@ -218,7 +218,7 @@ final class CompactedTopicSendsTest {
         for (int i = 0; i < 3; i++) {
             var value = Message.builder("fifo", VALUE).messageGroup("g");
             var tombstone = Message.tombstone("fifo", "other" + i).messageGroup("g");
-            assertThat(producer.send(value.build()).queueOffset()).isEqualTo(2 * i);
+            assertThat(producer.send(value.build()).queueOffset()).isEqualTo(2L * i);
             assertThat(producer.send(tombstone.build()).queueOffset()).isEqualTo(2 * i + 1);
         }
     }

@@ -61,6 +61,7 @@ final class KafkaPermissionsTest {
             ApiMessageType.SASL_AUTHENTICATE,
             ApiMessageType.DESCRIBE_CLUSTER,
             ApiMessageType.FIND_COORDINATOR,
+            ApiMessageType.LIST_TRANSACTIONS,
             ApiMessageType.CONSUMER_GROUP_HEARTBEAT);
 
     @TempDir

@@ -209,7 +209,8 @@ final class KafkaTopicSettingsTest {
     }
 
     private Map<String, String> ownSettings(String name) throws Exception {
-        return kafka.admin().describeConfigs(List.of(resource(name))).all().get().get(resource(name)).entries().stream()
+        return kafka.admin().describeConfigs(List.of(resource(name))).all().get().values().stream()
+                .flatMap(config -> config.entries().stream())
                 .filter(entry -> !entry.isDefault())
                 .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
     }

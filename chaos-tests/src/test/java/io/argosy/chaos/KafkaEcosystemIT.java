@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -296,8 +297,8 @@ class KafkaEcosystemIT {
 
     private static String setting(String topic, String name) throws Exception {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-        Config settings =
-                admin.describeConfigs(List.of(resource)).values().get(resource).get();
+        Config settings = Objects.requireNonNull(
+                admin.describeConfigs(List.of(resource)).all().get().get(resource));
         return settings.get(name).value();
     }
 

@@ -120,7 +120,7 @@ class KafkaTransactionFrameworksIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "INCREMENTING")
+    @ValueSource(strings = {"INCREMENTING", "POOLING"})
     void flinkCommitsThePreparedTransactionOfACheckpointAfterACrash(String naming) throws Exception {
         int limit = 2000 * (APPLICATION_KILLS + 1);
         KafkaTopics.create(servers, naming, 1);

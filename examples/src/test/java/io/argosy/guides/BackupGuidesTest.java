@@ -146,7 +146,9 @@ final class BackupGuidesTest {
         }
 
         for (String page : Manual.userPages()) {
-            if (!page.startsWith("docs/zh/") && !page.equals(KafkaGuideTest.PAGE)) {
+            if (!page.startsWith("docs/zh/")
+                    && !List.of(KafkaGuideTest.PAGE, KafkaMigrationGuideTest.PAGE)
+                            .contains(page)) {
                 assertThat(Page.read(page).blocks())
                         .filteredOn(block -> !block.machines().isEmpty())
                         .isSubsetOf(followed);

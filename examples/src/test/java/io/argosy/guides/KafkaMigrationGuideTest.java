@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(900)
 final class KafkaMigrationGuideTest {
 
-    private static final String PAGE = "docs/guides/migrate-from-kafka.md";
+    static final String PAGE = "docs/guides/migrate-from-kafka.md";
     private static final String MIRROR_MAKER = "connect-mirror-maker.sh";
 
     private static final String START_KAFKA = """

@@ -96,6 +96,7 @@ public final class LogEntry {
      * entry that came from the disk or the network may be a small slice of a large buffer, and would keep that whole
      * buffer in memory.
      */
+    @SuppressWarnings("ByteBufferBackingArray") // Only the length of the array is read.
     public LogEntry withUnsharedPayload() {
         if (payload.hasArray() && payload.array().length / 2 <= payload.remaining()) {
             return this;

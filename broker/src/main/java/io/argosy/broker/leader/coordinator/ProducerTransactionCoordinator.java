@@ -135,11 +135,8 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
         });
     }
 
-    /**
-     * Aborts a transaction and fences its producer. Checks no permission. The result is {@code DONE} only if the transaction with
-     * this begin index was still open.
-     */
-    public void forceAbort(String transactionalId, long beginIndex, Consumer<Outcome<TransactionOutcome>> listener) {
+    /** The result is {@code DONE} only if the transaction with this begin index was still open. */
+    private void forceAbort(String transactionalId, long beginIndex, Consumer<Outcome<TransactionOutcome>> listener) {
         var command = TransactionCommand.forceAbort(nowMillis(), transactionalId, beginIndex, newProducerId());
         dependencies.proposer().propose(command, TransactionOutcome.class, listener);
     }

@@ -49,11 +49,11 @@ class RecordOffsetLookupTest {
 
     @Test
     void emptyQueueAndRecordsWithoutATimeHaveNoMatch() {
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "0@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "0@-1", "0@-1", NONE, NONE);
         broker.publish(timed(-1, -1), 0);
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "2@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "2@-1", "2@-1", NONE, NONE);
         broker.trim(broker.publish(timed(5), 0));
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("3@-1", "3@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("3@-1", "3@-1", "3@-1", NONE, NONE);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.leader;
 
+import static io.argosy.broker.TestProtos.resource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -206,7 +207,8 @@ final class KeyedProducer extends ClientProcess {
     private void sendRecords(Map<Integer, List<Write>> byQueue) {
         var data = new ProduceRequestData.TopicProduceData().setName(topic.name());
         byQueue.forEach((queueId, writes) -> {
-            var batch = new TestRecordBatch().codec(RecordCodec.values()[random.nextInt(RecordCodec.values().length)]);
+            List<RecordCodec> codecs = List.of(RecordCodec.values());
+            var batch = new TestRecordBatch().codec(codecs.get(random.nextInt(codecs.size())));
             for (Write write : writes) {
                 simulation.checker().compaction().onSent(write, "");
                 batch.add(

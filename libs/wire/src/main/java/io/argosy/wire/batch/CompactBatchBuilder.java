@@ -161,7 +161,8 @@ public final class CompactBatchBuilder {
                 source.messageIdSeconds(),
                 source.messageIdCounter() + first);
         ByteBuffer slice = part.seal(header, source.codec()).toByteBuffer();
-        CompactBatch.writeTimestampAndTopicId(slice.array(), 0, source.timestampMillis(), source.topicId());
+        CompactBatch.writeTimestampAndTopicId(
+                slice.array(), slice.arrayOffset(), source.timestampMillis(), source.topicId());
         return slice;
     }
 
