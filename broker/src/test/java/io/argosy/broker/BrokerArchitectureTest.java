@@ -100,7 +100,8 @@ class BrokerArchitectureTest {
                         "leader.consume",
                         "leader.leases",
                         "leader.deadletter",
-                        "leader.share",
+                        "leader.group.pull",
+                        "leader.transaction",
                         "state.command"))
                 .orShould()
                 .dependOnClassesThat()

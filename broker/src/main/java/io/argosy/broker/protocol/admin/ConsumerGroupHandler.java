@@ -1,10 +1,10 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator.Assignment;
+import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
-import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
-import io.argosy.broker.leader.share.QueueAssignmentCoordinator.Assignment;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;

@@ -17,13 +17,21 @@ final class LoggerNameMapper {
 
     /** Maps the component names of earlier versions, which operators' scripts may still use, to the current names. */
     private static final Map<String, List<String>> ALIASES = Map.ofEntries(
-            Map.entry("classic", List.of("leader.remoting")),
+            Map.entry("classic", List.of("leader.group.remoting")),
+            Map.entry("coordinator", List.of("leader.group.kafka", "leader.transaction")),
             Map.entry("due", List.of("timer")),
+            Map.entry("group", List.of("leader.group", "state.group")),
+            Map.entry("leader.coordinator", List.of("leader.group.kafka", "leader.transaction")),
+            Map.entry("leader.remoting", List.of("leader.group.remoting")),
+            Map.entry("leader.share", List.of("leader.group.pull")),
             Map.entry("leading", List.of("leader")),
             Map.entry("letters", List.of("deadletter")),
             Map.entry("query", List.of("log.search")),
+            Map.entry("remoting", List.of("leader.group.remoting", "protocol.remoting")),
             Map.entry("replicated", List.of("state")),
             Map.entry("rpc", List.of("protocol.rocketmq")),
+            Map.entry("share", List.of("leader.group.pull")),
+            Map.entry("transaction", List.of("leader.transaction", "state.transaction")),
             Map.entry("waiting", List.of("pending")),
             Map.entry("wire.classic", List.of("server.remoting", "protocol.remoting")),
             Map.entry("wire.listener", List.of("server.listener")),
@@ -31,7 +39,7 @@ final class LoggerNameMapper {
             Map.entry("wire.plane", List.of("server.rocketmq")),
             Map.entry("wire.session", List.of("server.session")));
 
-    private static final String PACKAGE_REGEX = "io\\.argosy(\\.[a-z]\\w*){1,3}";
+    private static final String PACKAGE_REGEX = "io\\.argosy(\\.[a-z]\\w*){1,4}";
 
     private LoggerNameMapper() {}
 

@@ -4,7 +4,7 @@ import static io.argosy.server.remoting.ClientLanguageCodes.supportsIpv6Hosts;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.Publisher.MessageResult;
-import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.leader.core.OffsetIdTopicNumbers;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.remoting.EndTransactionHandler;

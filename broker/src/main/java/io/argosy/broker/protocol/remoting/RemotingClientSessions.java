@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.broker.api.RawFilterExpression;
-import io.argosy.broker.leader.remoting.FilterSummarizer;
+import io.argosy.broker.leader.group.remoting.FilterSummarizer;
 import io.argosy.broker.protocol.remoting.ConsumerSendBackHandler.GroupRetrySettings;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.FilterSummary;

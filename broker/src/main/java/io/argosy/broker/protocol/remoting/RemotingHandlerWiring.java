@@ -2,8 +2,7 @@ package io.argosy.broker.protocol.remoting;
 
 import static io.argosy.server.remoting.RequestCode.QUERY_ASSIGNMENT;
 
-import io.argosy.broker.leader.remoting.AppliedTopicNumbers;
-import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.leader.core.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.RemotingProducers;

@@ -31,7 +31,7 @@ import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.leader.core.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.remoting.BrokerApi;
 import io.argosy.broker.state.message.DeliveryMetadata;

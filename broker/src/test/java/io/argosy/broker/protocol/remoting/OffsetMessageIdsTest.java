@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.remoting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.leader.core.OffsetIdTopicNumbers;
 import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.EndTransactionHandler;
 import io.argosy.wire.route.RouteSource;

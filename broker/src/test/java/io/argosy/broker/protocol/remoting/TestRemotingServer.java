@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.leader.core.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.rocketmq.ForwardingBrokerApi;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;

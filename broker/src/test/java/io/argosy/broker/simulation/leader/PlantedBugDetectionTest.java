@@ -108,7 +108,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.CURRENT_OFFSETS,
                         "Kafka: a committed offset is looked up without a quorum round",
-                        "leader/coordinator/GroupCoordinator.java",
+                        "leader/group/kafka/GroupCoordinator.java",
                         "progress.runAfterLeadershipConfirmed(completion, lookUp);",
                         "lookUp.run();",
                         42),

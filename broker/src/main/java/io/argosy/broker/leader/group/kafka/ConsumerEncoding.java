@@ -1,0 +1,63 @@
+package io.argosy.broker.leader.group.kafka;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+
+/**
+ * Reads the topics and queues from the subscriptions and assignments of Kafka consumers. All versions begin alike. The
+ * bytes are opaque to the rebalance itself, so malformed ones are no error and name nothing.
+ */
+final class ConsumerEncoding {
+    private static final String PROTOCOL_TYPE = "consumer";
+    private static final int TOPICS_MAX = 65_536;
+
+    private ConsumerEncoding() {}
+
+    static Set<String> subscribedTopics(String protocolType, ByteString subscription) {
+        return readTopics(protocolType, subscription, (topic, in) -> true).keySet();
+    }
+
+    /** Omits the queues that do not exist. */
+    static Map<String, BitSet> assignedQueues(String protocolType, ByteString assignment, TopicCatalog topics) {
+        return readTopics(protocolType, assignment, (topic, in) -> {
+            int queueCount = topics.topic(topic).map(TopicView::queueCount).orElse(0);
+            BitSet queues = new BitSet();
+            for (int left = in.getInt(); left > 0; left--) {
+                int queueId = in.getInt();
+                if (queueId >= 0 && queueId < queueCount) {
+                    queues.set(queueId);
+                }
+            }
+            return queues;
+        });
+    }
+
+    private static <V> Map<String, V> readTopics(
+            String protocolType, ByteString bytes, BiFunction<String, ByteBuffer, V> valueReader) {
+        if (!protocolType.equals(PROTOCOL_TYPE) || bytes.size() < Short.BYTES) {
+            return Map.of();
+        }
+        ByteBuffer in = bytes.substring(Short.BYTES).asReadOnlyByteBuffer();
+        Map<String, V> topics = new TreeMap<>();
+        try {
+            for (int left = Math.min(in.getInt(), TOPICS_MAX); left > 0; left--) {
+                byte[] name = new byte[Short.toUnsignedInt(in.getShort())];
+                in.get(name);
+                String topic = new String(name, StandardCharsets.UTF_8);
+                topics.put(topic, valueReader.apply(topic, in));
+            }
+            return topics;
+        } catch (BufferUnderflowException malformed) {
+            return Map.of();
+        }
+    }
+}

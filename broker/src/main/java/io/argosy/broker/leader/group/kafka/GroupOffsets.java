@@ -1,0 +1,150 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.restore.RestorePoints;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.ResourceNames;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Validates and looks up the offsets of Kafka consumer groups. Thread-safe. */
+public record GroupOffsets(
+        TopicAccessChecker access,
+        ConsumerGroupTable table,
+        RestorePoints restorePoints,
+        ProducerTransactionTable transactions) {
+    static final int METADATA_CHARS_MAX = 4096;
+
+    /** Metadata is kept on disk, so only this limit bounds the memory of a lookup. */
+    private static final int LOOKUP_METADATA_CHARS_MAX = 8 << 20;
+
+    /** The valid and the invalid parts of a commit. */
+    public record CheckedCommit(
+            Map<GroupQueueKey, CommittedOffset> offsets, Set<String> topics, Map<QueueName, BrokerError> errors) {}
+
+    CheckedCommit check(Caller caller, String group, Map<QueueName, CommittedOffset> offsets) {
+        CheckedCommit commit = new CheckedCommit(new LinkedHashMap<>(), new LinkedHashSet<>(), new HashMap<>());
+        Map<String, BrokerError> errorsByTopic = new HashMap<>();
+        offsets.forEach((queue, offset) -> {
+            Optional<GroupQueueKey> key = resolve(caller, Use.ACKNOWLEDGE, group, queue, errorsByTopic);
+            if (key.isEmpty()) {
+                commit.errors.put(queue, errorsByTopic.getOrDefault(queue.topic(), noSuchQueue()));
+            } else if (offset.metadata().length() > METADATA_CHARS_MAX) {
+                commit.errors.put(queue, metadataTooLarge());
+            } else {
+                commit.offsets.put(key.get(), inCurrentEpoch(key.get(), offset));
+                commit.topics.add(queue.topic());
+            }
+        });
+        return commit;
+    }
+
+    /** May block on the state store. */
+    void lookUp(Caller caller, String group, Optional<Set<QueueName>> queues, Completion<Offsets> completion) {
+        Offsets found = new Offsets(new LinkedHashMap<>(), new HashMap<>(), new HashSet<>());
+        long metadataChars = 0;
+        var offsets = table.kafkaOffsets(group);
+        for (QueueName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
+            Optional<GroupQueueKey> resolved = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic());
+            if (resolved.filter(transactions::hasStagedOffset).isPresent()) {
+                found.unstable().add(queue);
+            }
+            Optional<CommittedOffset> offset =
+                    resolved.flatMap(key -> offsets.apply(key).map(stored -> inCurrentEpoch(key, stored)));
+            if (offset.isPresent()) {
+                found.offsets().put(queue, offset.get());
+                metadataChars += offset.get().metadata().length();
+            }
+            if (metadataChars > LOOKUP_METADATA_CHARS_MAX) {
+                completion.reject(
+                        ErrorCode.PAYLOAD_TOO_LARGE,
+                        "the offsets of consumer group " + group
+                                + " have too much metadata for one response: ask for fewer queues");
+                return;
+            }
+        }
+        completion.complete(found);
+    }
+
+    /** Lookups need this too, because Sarama attaches the epoch that it has looked up to all its later commits. */
+    private CommittedOffset inCurrentEpoch(GroupQueueKey queue, CommittedOffset offset) {
+        return restorePoints.inCurrentEpoch(offset, queue.topicId(), queue.queueId());
+    }
+
+    /** Returns empty if the queue does not exist or its topic has an error, which is created only once. */
+    private Optional<GroupQueueKey> resolve(
+            Caller caller, Use use, String group, QueueName queue, Map<String, BrokerError> errorsByTopic) {
+        if (errorsByTopic.containsKey(queue.topic())) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(access.requireAuthorizedTopic(caller, use, queue.topic()))
+                    .filter(topic -> queue.queueId() >= 0 && queue.queueId() < topic.queueCount())
+                    .map(topic -> new GroupQueueKey(group, topic.topicId(), queue.queueId()));
+        } catch (BrokerError error) {
+            errorsByTopic.put(queue.topic(), error);
+            return Optional.empty();
+        }
+    }
+
+    static BrokerError metadataTooLarge() {
+        return new BrokerError(
+                ErrorCode.PAYLOAD_TOO_LARGE,
+                "the metadata of an offset must not exceed " + METADATA_CHARS_MAX + " characters");
+    }
+
+    static BrokerError noSuchQueue() {
+        return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the request names a queue that its topic does not have");
+    }
+
+    boolean mayRead(Caller caller, String topic) {
+        return allows(caller, Action.SUBSCRIBE, topic);
+    }
+
+    boolean mayLookUp(Caller caller, String topic) {
+        return allows(caller, access.authorizer().offsetLookupAction(caller, Resource.TOPIC, topic), topic);
+    }
+
+    /** Returns why the caller cannot use a topic of this name, wherever it is hosted. */
+    Optional<BrokerError> rejection(Caller caller, Use use, String topic) {
+        try {
+            var unused = access.findAuthorizedTopic(caller, use, topic);
+            return Optional.empty();
+        } catch (BrokerError error) {
+            return Optional.of(error);
+        }
+    }
+
+    private boolean allows(Caller caller, Action action, String topic) {
+        return ResourceNames.topicNameError(topic).isEmpty()
+                && access.authorizer().allows(caller, action, Resource.TOPIC, topic);
+    }
+
+    private Set<QueueName> readableQueues(Caller caller, String group) {
+        Set<QueueName> queues = new LinkedHashSet<>();
+        table.unreadByTopic(group).forEach((topicId, started) -> {
+            String topic = access.topics().nameOf(topicId);
+            if (mayLookUp(caller, topic)) {
+                started.forEach(queue -> queues.add(new QueueName(topic, queue.queueId())));
+            }
+        });
+        return queues;
+    }
+}

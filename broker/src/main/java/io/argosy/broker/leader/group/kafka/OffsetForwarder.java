@@ -1,0 +1,327 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.GroupError.Reason;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.cluster.ClusterView.Location;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
+import io.argosy.broker.leader.consume.ProgressLog;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.broker.state.group.GroupGeneration.Member;
+import io.argosy.broker.state.group.GroupGeneration.Profile;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Divides the coordinator's requests among the broker groups that host their topics, and combines the results. It lasts for
+ * one Raft term and coordinator epoch. Event loop only.
+ */
+final class OffsetForwarder {
+
+    private static final CommittedOffset NO_OFFSET = new CommittedOffset(0, "");
+
+    private final BrokerGroupCluster cluster;
+    private final ProgressLog progress;
+    private final GroupOffsets groupOffsets;
+    private final Stamp first;
+    private final Map<UUID, HostLink> links = new HashMap<>();
+
+    OffsetForwarder(BrokerGroupCluster cluster, ProgressLog progress, GroupOffsets groupOffsets, Stamp first) {
+        this.cluster = cluster;
+        this.progress = progress;
+        this.groupOffsets = groupOffsets;
+        this.first = first;
+    }
+
+    /**
+     * Runs the action unless a host has or expects consumers of another protocol. Every join must ask, because a host's
+     * new leader may have given them a topic before it learned the members.
+     */
+    void admit(Caller caller, String group, List<String> topics, GroupCompletion<?> join, Runnable action) {
+        Division division = new Division(
+                Kind.ADMIT,
+                cluster.view(),
+                caller,
+                group,
+                withoutOffsets(topics.stream().map(topic -> new QueueName(topic, 0))));
+        var unused = division.forward().thenAccept(result -> {
+            if (result.conflict().isPresent()) {
+                join.reject(new GroupError(
+                        Reason.INCOMPATIBLE_PROTOCOL, result.conflict().get()));
+            } else {
+                result.rejection()
+                        .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)
+                        .ifPresentOrElse(join::reject, action);
+            }
+        });
+    }
+
+    /** @param local commits the offsets of this broker group. If it throws, nothing is forwarded */
+    void commit(
+            Caller caller,
+            String group,
+            Map<QueueName, CommittedOffset> offsets,
+            BiConsumer<Map<QueueName, CommittedOffset>, Completion<Map<QueueName, BrokerError>>> local,
+            GroupCompletion<Map<QueueName, BrokerError>> completion) {
+        Division division = new Division(Kind.COMMIT, cluster.view(), caller, group, offsets);
+        var own = ResultCompletion.ofCommit();
+        local.accept(division.local, own);
+        division.parts.add(own.result());
+        complete(division.forward(), completion, Result::errors);
+    }
+
+    /** @param view must be fresh, because a client resets its position if it is told that there is no offset */
+    void lookUp(
+            ClusterView view,
+            Caller caller,
+            String group,
+            Optional<Set<QueueName>> queues,
+            BiConsumer<Optional<Set<QueueName>>, Completion<Offsets>> local,
+            GroupCompletion<Offsets> completion) {
+        Division division = new Division(
+                Kind.LOOK_UP,
+                view,
+                caller,
+                group,
+                withoutOffsets(queues.stream().flatMap(Set::stream)));
+        Set<QueueName> unstable = new HashSet<>();
+        var own = ResultCompletion.ofLookup(unstable::addAll);
+        local.accept(queues.map(named -> division.local.keySet()), own);
+        division.parts.add(own.result().thenApply(result -> served(view, caller, Optional.empty(), result)));
+        if (queues.isEmpty()) {
+            var all =
+                    new Operation(Kind.LOOK_UP_ALL, ForwardedCaller.of(caller), group, Map.of(), GroupGeneration.NONE);
+            for (Peer peer : view.peers()) {
+                UUID host = peer.listing().uuid();
+                division.parts.add(
+                        link(host).send(all).thenApply(result -> served(view, caller, Optional.of(host), result)));
+            }
+        }
+        complete(division.forward(), completion, result -> {
+            Offsets found = new Offsets(result.offsets(), new HashMap<>(), unstable);
+            result.errors().forEach((queue, error) -> found.errorsByTopic().put(queue.topic(), error));
+            return found;
+        });
+    }
+
+    /** Drops forbidden offsets, and those in the copies of a topic that Kafka clients do not read. Thread-safe. */
+    private Result served(ClusterView view, Caller caller, Optional<UUID> host, Result result) {
+        Map<QueueName, CommittedOffset> offsets = new LinkedHashMap<>(result.offsets());
+        offsets.keySet()
+                .removeIf(
+                        queue -> !isHost(view, host, queue.topic()) || !groupOffsets.mayLookUp(caller, queue.topic()));
+        return new Result(offsets, result.errors(), result.rejection(), result.conflict());
+    }
+
+    private boolean isHost(ClusterView view, Optional<UUID> host, String topic) {
+        Location location = locate(view, topic);
+        return location.error().isEmpty()
+                && location.peer().map(peer -> peer.listing().uuid()).equals(host);
+    }
+
+    private Location locate(ClusterView view, String topic) {
+        return view.locate(topic, progress.dependencies().topics().topic(topic));
+    }
+
+    private static Map<QueueName, CommittedOffset> withoutOffsets(Stream<QueueName> queues) {
+        Map<QueueName, CommittedOffset> offsets = new LinkedHashMap<>();
+        queues.forEach(queue -> offsets.put(queue, NO_OFFSET));
+        return offsets;
+    }
+
+    private static <R> void complete(
+            CompletableFuture<Result> combined, GroupCompletion<R> completion, Function<Result, R> convert) {
+        var unused = combined.thenAccept(result -> {
+            if (result.conflict().isPresent()) {
+                completion.reject(
+                        new GroupError(Reason.UNKNOWN_MEMBER, result.conflict().get()));
+            } else {
+                result.rejection()
+                        .ifPresentOrElse(completion::reject, () -> completion.complete(convert.apply(result)));
+            }
+        });
+    }
+
+    /** Tells each host the stored members of a consumer group. */
+    void sendMembers(String group) {
+        ClusterView view = cluster.view();
+        view.peers()
+                .forEach(peer -> link(peer.listing().uuid()).setMembers(group, membersAt(view, peer, group), false));
+    }
+
+    /** Returns whether a host has a leader that {@link #syncMembers} has not addressed yet. */
+    boolean hasNewHostLeader() {
+        return cluster.view().peers().stream()
+                .anyMatch(
+                        peer -> peer.responsive() && link(peer.listing().uuid()).isNewTerm(termOf(peer)));
+    }
+
+    private static long termOf(Peer peer) {
+        return peer.report().orElseThrow().confirmation().term();
+    }
+
+    /** Repairs the hosts' copies of the members after failovers, lost batches and new topics. */
+    void syncMembers(Set<String> groups) {
+        ClusterView view = cluster.view();
+        view.peers().stream()
+                .filter(Peer::responsive)
+                .forEach(peer -> link(peer.listing().uuid())
+                        .syncMembers(termOf(peer), groups, group -> membersAt(view, peer, group)));
+    }
+
+    /** Returns the members that subscribe to the peer's topics, as far as they fit in a batch. */
+    private GroupGeneration membersAt(ClusterView view, Peer peer, String group) {
+        GroupGeneration stored = progress.dependencies().groupTable().generation(group);
+        List<Member> members = new ArrayList<>();
+        long bytes = 0;
+        for (Member member : stored.members()) {
+            Profile profile = member.profile();
+            List<String> topics = profile.topics().stream()
+                    .filter(topic -> peer.topics().containsKey(topic)
+                            && isHost(view, Optional.of(peer.listing().uuid()), topic))
+                    .toList();
+            Member copy = new Member(
+                    member.id(),
+                    "",
+                    new Profile(profile.user(), "", profile.address(), 0, 0, List.of(), topics),
+                    member.assignment());
+            if (!topics.isEmpty() && bytes + HostLink.bytesOf(copy) <= HostLink.BATCH_BYTES_MAX) {
+                bytes += HostLink.bytesOf(copy);
+                members.add(copy);
+            }
+        }
+        return new GroupGeneration(stored.number(), stored.phase(), stored.protocolType(), "", "", members);
+    }
+
+    private HostLink link(UUID host) {
+        return links.computeIfAbsent(host, absent -> new HostLink(host, first, cluster, progress));
+    }
+
+    /** The queues of one request, by host. */
+    private final class Division {
+
+        private final ForwardedCaller caller;
+        private final String group;
+        private final Kind kind;
+        private final Map<QueueName, CommittedOffset> local = new LinkedHashMap<>();
+        private final Map<UUID, Map<QueueName, CommittedOffset>> remote = new TreeMap<>();
+        private final Map<QueueName, BrokerError> errors = new HashMap<>();
+        private final List<CompletableFuture<Result>> parts = new ArrayList<>();
+
+        Division(Kind kind, ClusterView view, Caller caller, String group, Map<QueueName, CommittedOffset> queues) {
+            this.caller = ForwardedCaller.of(caller);
+            this.group = group;
+            this.kind = kind;
+            Map<String, Location> locations = new HashMap<>();
+            queues.forEach((queue, offset) -> {
+                Location location = locations.computeIfAbsent(
+                        queue.topic(),
+                        topic -> groupOffsets
+                                .rejection(caller, kind.isLookup() ? Use.LOOK_UP : Use.ACKNOWLEDGE, topic)
+                                .map(Location::failed)
+                                .orElseGet(() -> hostOf(view, topic)));
+                location.error()
+                        .or(() -> location.peer()
+                                .filter(peer -> offset.metadata().length() > GroupOffsets.METADATA_CHARS_MAX)
+                                .map(peer -> GroupOffsets.metadataTooLarge()))
+                        .ifPresentOrElse(
+                                error -> errors.put(queue, error),
+                                () -> location.peer()
+                                        .map(peer -> remote.computeIfAbsent(
+                                                peer.listing().uuid(), host -> new LinkedHashMap<>()))
+                                        .orElse(local)
+                                        .put(queue, offset));
+            });
+        }
+
+        /** A lookup in a topic without a single host must be retried, because one of the copies may have an offset. */
+        private Location hostOf(ClusterView view, String topic) {
+            Location location = locate(view, topic);
+            return location.error()
+                    .filter(error -> kind.isLookup())
+                    .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
+                    .map(Location::failed)
+                    .orElse(location);
+        }
+
+        CompletableFuture<Result> forward() {
+            remote.forEach((host, queues) -> {
+                Map<QueueName, CommittedOffset> part = new LinkedHashMap<>();
+                long bytes = 0;
+                for (var queue : queues.entrySet()) {
+                    if (bytes > HostLink.BATCH_BYTES_MAX / 2) {
+                        send(host, part);
+                        part = new LinkedHashMap<>();
+                        bytes = 0;
+                    }
+                    part.put(queue.getKey(), queue.getValue());
+                    bytes += HostLink.bytesOf(queue.getKey(), queue.getValue());
+                }
+                send(host, part);
+            });
+            return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+                    .thenApply(done -> combine());
+        }
+
+        /** A temporary fault of a host is an error of its queues only, so that clients keep their coordinator. */
+        private void send(UUID host, Map<QueueName, CommittedOffset> queues) {
+            parts.add(link(host)
+                    .send(new Operation(kind, caller, group, queues, GroupGeneration.NONE))
+                    .thenApply(result -> result.rejection()
+                            .filter(error -> kind != Kind.ADMIT)
+                            .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE
+                                    || error.code() == ErrorCode.TOO_MANY_REQUESTS)
+                            .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
+                            .map(error -> Result.of(
+                                    Map.of(),
+                                    queues.keySet().stream().collect(Collectors.toMap(queue -> queue, queue -> error))))
+                            .orElse(result)));
+        }
+
+        private Result combine() {
+            List<Result> results = parts.stream().map(CompletableFuture::join).toList();
+            Map<QueueName, CommittedOffset> offsets = new LinkedHashMap<>();
+            for (Result result : results) {
+                offsets.putAll(result.offsets());
+                errors.putAll(result.errors());
+            }
+            return new Result(
+                    offsets,
+                    errors,
+                    results.stream()
+                            .flatMap(result -> result.rejection().stream())
+                            .findFirst(),
+                    results.stream()
+                            .flatMap(result -> result.conflict().stream())
+                            .findFirst());
+        }
+    }
+}

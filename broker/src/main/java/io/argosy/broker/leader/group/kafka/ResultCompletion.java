@@ -1,0 +1,56 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Converts the outcome of one broker group's part of a request to a {@link Result}. */
+record ResultCompletion<R>(CompletableFuture<Result> result, Function<R, Result> convert) implements Completion<R> {
+
+    static ResultCompletion<Map<QueueName, BrokerError>> ofCommit() {
+        return new ResultCompletion<>(new CompletableFuture<>(), errors -> Result.of(Map.of(), errors));
+    }
+
+    /** @param unstable gets the queues with staged offsets, which only the coordinator's broker group has */
+    static ResultCompletion<Offsets> ofLookup(Consumer<Set<QueueName>> unstable) {
+        return new ResultCompletion<>(new CompletableFuture<>(), found -> {
+            unstable.accept(found.unstable());
+            return Result.of(
+                    found.offsets(),
+                    found.errorsByTopic().entrySet().stream()
+                            .collect(Collectors.toMap(error -> new QueueName(error.getKey(), 0), Map.Entry::getValue)));
+        });
+    }
+
+    @Override
+    public void complete(R value) {
+        result.complete(convert.apply(value));
+    }
+
+    @Override
+    public void reject(BrokerError error) {
+        result.complete(Result.rejected(error));
+    }
+
+    @Override
+    public void notLeader() {
+        reject(ErrorCode.HA_NOT_AVAILABLE, "the leader has changed; try again");
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return false;
+    }
+
+    @Override
+    public void onCancel(Runnable action) {}
+}

@@ -1,0 +1,27 @@
+/**
+ * Coordinates consumer groups that use Kafka's classic rebalance protocol. The members join a <i>generation</i>, one of
+ * them (the <i>assignor</i>, which Kafka calls the group leader) divides the queues, and the coordinator distributes the
+ * result. Everything here runs on the {@code consume} thread unless it is marked thread-safe.
+ *
+ * <pre>
+ * phase      ends when                                 next phase   at its deadline
+ * STABLE     a member joins, changes, leaves, expires  JOINING      members that never synced are removed
+ * JOINING    all members have joined                   ASSIGNING    members that have not joined are removed
+ * ASSIGNING  the assignor sends the assignments        STABLE       members that have not synced are removed
+ *            a member joins, changes, leaves, expires  JOINING
+ * </pre>
+ *
+ * <p>A consumer group without members is stable. A phase's deadline is the longest rebalance timeout of the members. A
+ * static member may miss the deadline of JOINING, provided that another member has joined.
+ *
+ * <p>A join, sync or leave request succeeds only when the state that it reports is in the log, after all offset commits
+ * that were accepted before. A new leader thus knows every member and generation that a client knows. It continues in
+ * the stored phase, and restarts all deadlines.
+ *
+ * <p>One broker group coordinates all consumer groups of a cluster. Offsets stay with their topic, so
+ * {@code OffsetForwarder} sends commits and lookups to the {@code OffsetHost} of other broker groups.
+ */
+@NullMarked
+package io.argosy.broker.leader.group.kafka;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,207 @@
+package io.argosy.broker.leader.transaction;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupCoordinatorApi.Membership;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.ProducerTransactionApi;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.consume.ConsumeService;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.group.kafka.GroupCoordinator;
+import io.argosy.broker.leader.group.kafka.GroupOffsets;
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
+import io.argosy.broker.state.transaction.TransactionCommand;
+import io.argosy.broker.state.transaction.TransactionCommand.Claim;
+import io.argosy.broker.state.transaction.TransactionOutcome;
+import io.argosy.wire.access.AccessPermission.Action;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements {@link ProducerTransactionApi}. It authorizes each step and proposes it, and only the applier decides about it. No step
+ * waits for storage space, so a transaction can end while its topics reject messages. Thread-safe.
+ */
+public final class ProducerTransactionCoordinator implements ProducerTransactionApi {
+    private static final Logger log = LoggerFactory.getLogger(ProducerTransactionCoordinator.class);
+
+    private static final long ABORT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final GroupCoordinator groups;
+    private final ConsumeService.Dependencies dependencies;
+    private final ProducerTransactionTable table;
+    private final FeatureLevel features;
+    private final LongSupplier randomLongs;
+
+    // Only abortExpired uses the following fields.
+    private final Map<Long, Long> deadlineNanosByBeginIndex = new HashMap<>();
+    private long deadlinesTerm;
+
+    public ProducerTransactionCoordinator(
+            GroupCoordinator groups,
+            ConsumeService.Dependencies dependencies,
+            ProducerTransactionTable table,
+            FeatureLevel features,
+            LongSupplier randomLongs) {
+        this.groups = groups;
+        this.dependencies = dependencies;
+        this.table = table;
+        this.features = features;
+        this.randomLongs = randomLongs;
+    }
+
+    @Override
+    public Optional<String> disabledReason() {
+        return features.disabledReason(Feature.KAFKA_TRANSACTIONS);
+    }
+
+    @Override
+    public void init(Caller caller, Claim claim, int timeoutMillis, Completion<TransactionOutcome> completion) {
+        serve(caller, claim, completion, () -> {
+            long userHash = PublishRecords.hashOfUser(caller.identity().user());
+            var command = TransactionCommand.init(nowMillis(), claim, newProducerId(), timeoutMillis, userHash);
+            propose(caller, command, outcome -> outcome.complete(completion));
+        });
+    }
+
+    @Override
+    public void checkQueues(
+            Caller caller, Claim claim, Set<QueueName> queues, Completion<Map<QueueName, BrokerError>> completion) {
+        serve(
+                caller,
+                claim,
+                completion,
+                () -> completion.complete(groups.transactionErrors(caller, Use.WRITE, queues)));
+    }
+
+    @Override
+    public void begin(Caller caller, Claim claim, Optional<String> group, Completion<TransactionOutcome> completion) {
+        serve(caller, claim, completion, () -> {
+            group.ifPresent(name -> groups.authorize(caller, Action.SUBSCRIBE, name));
+            // A deposed leader can be wrong here, but the applier checks every later batch and step again.
+            if (table.isOpen(claim)) {
+                completion.complete(
+                        new TransactionOutcome(TransactionOutcome.Status.DONE, claim.producerId(), claim.epoch()));
+            } else {
+                propose(caller, TransactionCommand.begin(nowMillis(), claim), outcome -> outcome.complete(completion));
+            }
+        });
+    }
+
+    @Override
+    public void stageOffsets(
+            Caller caller,
+            Claim claim,
+            boolean newProtocol,
+            Membership membership,
+            Map<QueueName, CommittedOffset> offsets,
+            GroupCompletion<Staged> completion) {
+        Consumer<GroupOffsets.CheckedCommit> stage = commit -> propose(
+                caller,
+                TransactionCommand.stageOffsets(nowMillis(), claim, newProtocol, commit.offsets()),
+                outcome -> outcome.then(applied -> new Outcome.Done<>(new Staged(applied, commit.errors())))
+                        .complete(completion));
+        serve(
+                caller,
+                claim,
+                completion,
+                () -> groups.admitStagedOffsets(caller, membership, offsets, completion, stage));
+    }
+
+    @Override
+    public void end(
+            Caller caller,
+            Claim claim,
+            boolean commits,
+            boolean newProtocol,
+            Completion<TransactionOutcome> completion) {
+        serve(caller, claim, completion, () -> {
+            var command = TransactionCommand.end(nowMillis(), claim, commits, newProtocol, newProducerId());
+            propose(caller, command, outcome -> outcome.complete(completion));
+        });
+    }
+
+    /** The result is {@code DONE} only if the transaction with this begin index was still open. */
+    private void forceAbort(String transactionalId, long beginIndex, Consumer<Outcome<TransactionOutcome>> listener) {
+        var command = TransactionCommand.forceAbort(nowMillis(), transactionalId, beginIndex, newProducerId());
+        dependencies.proposer().propose(command, TransactionOutcome.class, listener);
+    }
+
+    /** Aborts the transactions that have timed out. A timeout starts with the first call in a term that sees its transaction. */
+    public synchronized void abortExpired(long nowNanos) {
+        LeadershipView.View view = dependencies.leadership().view();
+        if (!view.isLeader() || view.term() != deadlinesTerm) {
+            deadlineNanosByBeginIndex.clear();
+            deadlinesTerm = view.term();
+        }
+        if (!view.isLeader()) {
+            return;
+        }
+        deadlineNanosByBeginIndex.keySet().retainAll(table.open().keySet());
+        table.open().forEach((beginIndex, open) -> {
+            long deadlineNanos = deadlineNanosByBeginIndex.computeIfAbsent(
+                    beginIndex, first -> nowNanos + TimeUnit.MILLISECONDS.toNanos(open.timeoutMillis()));
+            if (nowNanos - deadlineNanos >= 0) {
+                deadlineNanosByBeginIndex.put(beginIndex, nowNanos + ABORT_RETRY_NANOS);
+                forceAbort(open.transactionalId(), beginIndex, outcome -> {
+                    if (outcome instanceof Outcome.Done<TransactionOutcome> done
+                            && done.result().status() == TransactionOutcome.Status.DONE) {
+                        log.info(
+                                "aborted a Kafka transaction that exceeded its timeout transactionalId={} timeoutMillis={}",
+                                open.transactionalId(),
+                                open.timeoutMillis());
+                    }
+                });
+            }
+        });
+    }
+
+    private void serve(Caller caller, Claim claim, PendingRequest request, Runnable action) {
+        if (!dependencies.leadership().view().isLeader() || !groups.isCoordinatingBrokerGroup()) {
+            request.notLeader();
+            return;
+        }
+        try {
+            disabledReason().ifPresent(reason -> {
+                throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
+            });
+            dependencies.topicAccess().authorizeTransactionalId(caller, claim.transactionalId());
+            action.run();
+        } catch (BrokerError error) {
+            request.reject(error);
+        }
+    }
+
+    /** Offsets are charged separately, like those of an ordinary commit. */
+    private void propose(Caller caller, TransactionCommand command, Consumer<Outcome<TransactionOutcome>> listener) {
+        dependencies
+                .topicAccess()
+                .logWrites()
+                .chargeTransactionStep(caller.identity().user(), command.transactionalId());
+        dependencies.proposer().propose(command, TransactionOutcome.class, listener);
+    }
+
+    private long nowMillis() {
+        return dependencies.clock().millis();
+    }
+
+    private long newProducerId() {
+        return randomLongs.getAsLong() >>> 1;
+    }
+}
