@@ -191,7 +191,7 @@ public final class Broker implements AutoCloseable {
                 (group, queues) -> RetryCounts.of(state, group, queues),
                 leader.clients()::groupsWithInvalidFilter,
                 (group, topicId) ->
-                        leader.consumeService().backoff(group, topicId).isPresent(),
+                        leader.consumeService().inspector().backoff(group, topicId).isPresent(),
                 replica.context.clock)));
         replica.serverMetrics.beforeScrape(metrics.registerUnreadMessages(
                 new UnreadMessageMetrics.Sources(topics, leader.deletionMonitor(), leader::topicsAtRisk)));

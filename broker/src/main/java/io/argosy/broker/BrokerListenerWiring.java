@@ -106,7 +106,7 @@ final class BrokerListenerWiring {
             // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
             // one broker group.
             if (!replica.otherGroupRoutes.groups().isEmpty()) {
-                leading.consumeService().storeStartOffsets(group, read);
+                leading.consumeService().startOffsets().storeStartOffsets(group, read);
             }
         });
         otherBrokerGroupConnections = lifecycle.add(

@@ -52,7 +52,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                 messages,
                 state.consumerGroups(),
                 (group, topic) -> leader.clients().filters(group, topic).orElse(Set.of()),
-                leader.consumeService()::isLastAttempt,
+                leader.consumeService().inspector()::isLastAttempt,
                 context.clock);
     }
 

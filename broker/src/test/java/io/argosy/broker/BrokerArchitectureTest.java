@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static io.argosy.broker.ProductionClasses.CLASSES;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -70,6 +71,21 @@ class BrokerArchitectureTest {
         classes().should().resideInAnyPackage(union(LAYERS_BOTTOM_TO_TOP)).check(CLASSES);
     }
 
+    @Test
+    void packagesOfTheLeaderLayerDependOnEachOtherInOneDirection() {
+        // The first pattern counts a subpackage as part of its parent, and the second as a package of its own.
+        for (String pattern : List.of(".leader.(*)..", ".leader.(**)")) {
+            slices().matching(ROOT_PACKAGE + pattern).should().beFreeOfCycles().check(CLASSES);
+        }
+        noClasses()
+                .that()
+                .resideInAPackage(ROOT_PACKAGE + ".leader.*..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(ROOT_PACKAGE + ".leader")
+                .check(CLASSES);
+    }
+
     /** Argosy's own generated package also defines value types, such as the cluster settings, which are allowed. */
     @Test
     void apiAndLeaderLayersDoNotDependOnRocketMqOrGrpcTypes() {
@@ -100,7 +116,8 @@ class BrokerArchitectureTest {
                         "leader.consume",
                         "leader.leases",
                         "leader.deadletter",
-                        "leader.group.pull",
+                        "leader.group.kafka",
+ "leader.group.pull",
                         "leader.transaction",
                         "state.command"))
                 .orShould()

@@ -9,15 +9,13 @@ import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupEnvironment;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.consume.BatchLoader;
-import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.consume.ConsumeService;
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
-import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
-import io.argosy.broker.leader.consume.ProgressLog;
 import io.argosy.broker.leader.consume.RecordReadService;
-import io.argosy.broker.leader.consume.RestoredOffsetGuard;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
@@ -27,7 +25,9 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.deadletter.RemotingDeadLetterWriter;
-import io.argosy.broker.leader.group.ConsumeModeTracker;
+import io.argosy.broker.leader.group.ConsumerGroupRegistry;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.group.NoEffectCommandExplainer;
 import io.argosy.broker.leader.group.kafka.GroupCoordinator;
 import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator;
@@ -38,7 +38,6 @@ import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.history.HistoryFetcher;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.metadata.LocalMetadataLeader;
-import io.argosy.broker.leader.metadata.MetadataLeader;
 import io.argosy.broker.leader.publish.AtomicSendPublisher;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
@@ -149,7 +148,6 @@ public final class LeaderWiring {
     private final TopicAccessChecker topicAccess;
     private final ConsumeService service;
     private final RemotingGroupCoordinator remotingGroupCoordinator;
-    private final ConsumerMetadataReplicator metadataReplicator;
     private final NoEffectCommandExplainer noEffectExplainer;
     private final TopicBacklogs backlogs;
     private final SpaceReporter space;
@@ -166,7 +164,6 @@ public final class LeaderWiring {
     private final ConsumerGroupExpiry consumerGroupExpiry;
     private final DeletedResourcePurger purger;
     private final QueueAssignmentCoordinator assignmentCoordinator;
-    private final GroupCoordinator groupCoordinator;
     private final ProducerTransactionCoordinator transactionCoordinator;
     private final BatchReader batchReader;
     private final MessagingApi api;
@@ -194,6 +191,7 @@ public final class LeaderWiring {
                 () -> state.features().disabledReason(Feature.TAG_PATTERNS));
         topicAccess = new TopicAccessChecker(
                 state.topics(), fence.wrapAuthorizer(dependencies.authorizer), state.features()::unsupportedNameReason);
+        remotingGroupCoordinator = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
         service = lifecycle.add(
                 "consuming",
                 ConsumeService.start(
@@ -212,7 +210,8 @@ public final class LeaderWiring {
                                 state.features()::isOn,
                                 dependencies.topicDefaults.retention(),
                                 clock),
-                        ConsumeConfig.DEFAULT.withAutoCreateTopics(
+                        new ConsumeService.Collaborators(state, clients, remotingGroupCoordinator.registry(), this::gate, dependencies.autoCreateGuard::placements, this::brokerGroups),
+ ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
                         new QueueReader(
@@ -221,52 +220,19 @@ public final class LeaderWiring {
                                 state.queues(),
                                 Math.max(QueueReader.RECORD_CACHE_BYTES_MIN, dependencies.memory.cacheBytes())),
                         dependencies.executors.newEventLoop("consume")));
-        remotingGroupCoordinator = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
-        service.setReadViaRemotingPredicate(remotingGroupCoordinator::isConsuming);
-        service.setPullCoordinator(remotingGroupCoordinator.registry());
-        metadataReplicator = new ConsumerMetadataReplicator(
-                state.consumers(),
-                proposer,
-                leadership,
-                () -> state.features().isOn(Feature.CONSUMER_RECORDS),
-                dependencies.executors.workers(),
-                clock,
-                topicAccess.logWrites());
-        service.offsetGuard().setReplicator(metadataReplicator);
-        var consumeModes =
-                new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock);
-
-        service.setRestoreGuard(new RestoredOffsetGuard(state, metadataReplicator, clock));
-        noEffectExplainer = new NoEffectCommandExplainer(
-                clients, remotingGroupCoordinator.registry(), state.consumerGroups(), consumeModes);
-        var progressLog = new ProgressLog(service);
-        groupCoordinator = new GroupCoordinator(
-                progressLog,
-                state.features(),
-                state.restores().points(),
-                state.transactions(),
-                clients,
-                noEffectExplainer::onUsedOnlyByKafkaConsumers,
-                noEffectExplainer::mayHaveNonKafkaConsumers);
-        service.setKafkaGroups(groupCoordinator);
+        ConsumerGroupRegistry consumerGroups = service.groups();
+        state.consumerGroups().setReadByKafka(consumerGroups::isReadByKafka);
+        noEffectExplainer = new NoEffectCommandExplainer(consumerGroups, clients, state.consumerGroups());
         transactionCoordinator = new ProducerTransactionCoordinator(
-                groupCoordinator,
-                progressLog.dependencies(),
-                state.transactions(),
-                state.features(),
-                dependencies.randomLongs);
-        state.consumerGroups()
-                .setReadByKafka((group, topicId) -> consumeModes.isKafka(group)
-                        || groupCoordinator.isConsuming(group, state.topics().nameOf(topicId)));
-        service.setOtherBrokerGroupQueuesLookup(dependencies.autoCreateGuard::placements);
+                service.kafka(), proposer, leadership, topicAccess, clock, state.transactions(), state.features(), dependencies.randomLongs);
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,
                 state.consumerGroups(),
                 () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
-                    noEffectExplainer.onGroupDeleted(group);
-                    service.deleteGroup(group, deletion -> {});
+                    consumerGroups.onGroupDeleted(group);
+                    service.admin().deleteGroup(group, deletion -> {});
                 },
                 clock,
                 dependencies.nanoClock);
@@ -283,7 +249,7 @@ public final class LeaderWiring {
                 state,
                 proposer,
                 spaceMonitor,
-                service::deadLetterExpiringMessages,
+                service.deadLetters()::deadLetterExpiringMessages,
                 new PreTrimCopier(
                         proposer, state, pendingMessages, dependencies.executors.workers(), dependencies.timers, clock),
                 lifecycle.add("history jobs", dependencies.executors.newTimer("history-job")),
@@ -342,7 +308,6 @@ public final class LeaderWiring {
                 pendingMessages,
                 clock,
                 dependencies.executors.workers());
-        service.setDeadLetterWriteGate(gate);
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, spaceMonitor::lastLimits, clock);
         orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
@@ -351,7 +316,7 @@ public final class LeaderWiring {
         ConsumerGroupAccess groups = new ConsumerGroupAccess(
                 state.consumerGroups()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
-                service::ensureGroupThenRun);
+                service.progress()::ensureGroupThenRun);
         assignmentCoordinator =
                 new QueueAssignmentCoordinator(state.topics(), groups, topicAccess, leadership, dependencies.timers);
         BatchLoader loader = new BatchLoader(
@@ -360,7 +325,7 @@ public final class LeaderWiring {
                 dependencies.executors::newReaderPool,
                 dependencies.executors::cpuLoad,
                 dependencies.nanoClock);
-        batchReader = new BatchReadService(service, clients, state, loader);
+        batchReader = service.newBatchReader(loader);
         api = new MessagingApi(
                 new MessagePublisher(proposer, topicResolver, delays, clock),
                 new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
@@ -373,7 +338,7 @@ public final class LeaderWiring {
                                 state.transactions(),
                                 topicAccess,
                                 dependencies.group,
-                                groupCoordinator::isCoordinatingBrokerGroup,
+                                service.kafka()::isCoordinatingBrokerGroup,
                                 dependencies.executors.workers()),
                         state.features(),
                         clock,
@@ -394,7 +359,7 @@ public final class LeaderWiring {
                 service.offsets(),
                 assignments(),
                 members(),
-                groupCoordinator,
+                service.kafka(),
                 transactionCoordinator,
                 new QueueLockTable(topicAccess, leadership, dependencies.timers, remotingGroupCoordinator.registry()),
                 new ProducerTopicCreator(topicResolver),
@@ -470,8 +435,8 @@ public final class LeaderWiring {
         deletionMonitor.scan(leadership.view().isLeader());
         spaceMonitor.refreshIfDue(leadership.view().isLeader(), dependencies.nanoClock.getAsLong());
         if (leadership.view().isLeader()) {
-            noEffectExplainer.replicateConsumeModes();
-            metadataReplicator.flush();
+            service.groups().replicateConsumeModes();
+            metadataReplicator().flush();
         }
     }
 
@@ -513,7 +478,6 @@ public final class LeaderWiring {
                 dependencies.executors.workers(),
                 dependencies.timers,
                 dependencies.clock));
-        groupCoordinator.connect(cluster);
         brokerGroups = Optional.of(cluster);
         return cluster;
     }
@@ -524,7 +488,7 @@ public final class LeaderWiring {
     }
 
     public GroupCoordinator groupCoordinator() {
-        return groupCoordinator;
+        return service.kafka();
     }
 
     public ProducerTransactionCoordinator transactionCoordinator() {
@@ -576,10 +540,10 @@ public final class LeaderWiring {
     private QueueAssignmentApi assignments() {
         return (context, request, completion) -> {
             if (!request.leaving()) {
-                service.requireNoKafkaMembers(context, request.group(), request.topic());
+                service.groups().admit(context, ConsumerKind.PULL, request.group(), List.of(request.topic()));
             }
             assignmentCoordinator.assign(context, request, completion);
-            service.onSubscribed(request.group(), request.topic());
+            service.startOffsets().onSubscribed(request.group(), request.topic());
         };
     }
 
@@ -593,8 +557,8 @@ public final class LeaderWiring {
                     context,
                     request,
                     completion,
-                    () -> noEffectExplainer.onRemotingConsumerAdmitted(context, group, request.mode()));
-            request.topics().forEach(topic -> service.onSubscribed(group, topic));
+                    () -> service.groups().onRemotingConsumerAdmitted(context, group, request.mode()));
+            request.topics().forEach(topic -> service.startOffsets().onSubscribed(group, topic));
         };
     }
 
@@ -604,17 +568,21 @@ public final class LeaderWiring {
     }
 
     public ConsumerMetadataReplicator metadataReplicator() {
-        return metadataReplicator;
+        return service.metadataReplicator();
+    }
+
+    public ConsumerGroupRegistry consumerGroups() {
+        return service.groups();
     }
 
     public NoEffectCommandExplainer noEffectExplainer() {
         return noEffectExplainer;
     }
 
-    /** Calls {@link ConsumeService#seek}, and notifies the group's remoting consumers of the new offsets. */
+    /** Calls {@link ConsumerGroupAdmin#seek}, and notifies the group's remoting consumers of the new offsets. */
     public void seek(
             String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
-        service.seek(group, topicId, mode, offsets, outcome -> {
+        service.admin().seek(group, topicId, mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 offsets.forEach((queueId, offset) ->
                         remotingGroups().onOffsetReset(new GroupQueueKey(group, topicId, queueId), offset));
@@ -682,7 +650,7 @@ public final class LeaderWiring {
 
     /** Lists the queues of the consumer group's pull consumers and Kafka members. */
     public CompletableFuture<List<QueueAssignmentCoordinator.Assignment>> queueAssignments(String group) {
-        var kafka = groupCoordinator.assignments(group);
+        var kafka = service.kafka().assignments(group);
         return assignmentCoordinator
                 .assignments(group)
                 .thenApply(pulling ->

@@ -12,7 +12,6 @@ import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.leader.metadata.MetadataLeader;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.MergeDirectory;

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.cluster;
 
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
+import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.BrokerGroup;

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * new messages and acknowledges consumed ones in a single log entry. This class extends the leases (visibility
  * timeouts) of the consumed messages, so that they are still valid when that entry is applied.
  */
-record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicAckClaimer {
+record AtomicSendLeaseExtender(ConsumeContext shared) implements AtomicAckClaimer {
 
     /** Longer than any log entry takes to commit, including retries. */
     private static final long EXTENSION_MILLIS = 60_000;
@@ -40,18 +40,19 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
 
     @Override
     public void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> callback) {
+        shared.enableAppendNotifications();
         Map<Source, List<ReceiptHandle>> byPlace = new LinkedHashMap<>();
         try {
             ConsumeValidator.requireClientId(context);
             for (ConsumedMessage input : inputs) {
                 Source source = new Source(
-                        consumeService.dependencies().topicAccess().authorizeGroup(context, input.group()),
-                        consumeService
+                        shared.dependencies().topicAccess().authorizeGroup(context, input.group()),
+                        shared
                                 .dependencies()
                                 .topicAccess()
                                 .requireAuthorizedTopic(context, Use.ACKNOWLEDGE, input.topic()));
                 byPlace.computeIfAbsent(source, each -> new ArrayList<>())
-                        .add(ReceiptHandle.decode(input.receiptHandle(), consumeService.brokerGroup())
+                        .add(ReceiptHandle.decode(input.receiptHandle(), shared.brokerGroup())
                                 .orElseThrow(() -> new BrokerError(
                                         ErrorCode.INVALID_RECEIPT_HANDLE,
                                         "a message to acknowledge has no receipt handle issued by this cluster")));
@@ -69,7 +70,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
         Deque<SourceHandles> parts = new ArrayDeque<>();
         byPlace.forEach((source, handles) -> parts.add(new SourceHandles(source, handles)));
         Runnable notLeader = () -> callback.accept(new Claim.NotLeader());
-        consumeService
+        shared
                 .term()
                 .executeAsLeader(() -> extendLeases(parts, new ArrayList<>(), context, callback, notLeader), notLeader);
     }
@@ -85,18 +86,18 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
             return;
         }
         SourceHandles part = parts.removeFirst();
-        consumeService
+        shared
                 .term()
                 .withSubscription(
                         part.source.group,
                         part.source.topic,
                         subscription -> {
-                            long now = consumeService.nowMillis();
+                            long now = shared.nowMillis();
                             for (ReceiptHandle handle : part.handles) {
                                 if (subscription.subscription.leases.validateHandle(handle, now)
                                         == HandleStatus.VALID) {
                                     subscription.subscription.leases.ensureLeased(
-                                            handle, consumeService.leaseHolder(context), now + EXTENSION_MILLIS);
+                                            handle, shared.leaseHolder(context), now + EXTENSION_MILLIS);
                                 }
                                 held.add(new ReservedInput(part.source, handle));
                             }
@@ -116,7 +117,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
                         input.handle.nonce()))
                 .toList();
         // Wait until the extended leases are committed, because the log entry of the atomic send will refer to them.
-        consumeService.replicator().onCommit(outcome -> {
+        shared.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
                 callback.accept(new Claim.ClaimedLeases(leases, () -> markAcked(held)));
             } else if (outcome.isBusy()) {
@@ -129,7 +130,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
 
     /** Updates the leader's memory after the commit, even if a lease was renewed or reassigned meanwhile. */
     private void markAcked(List<ReservedInput> held) {
-        LeaderSubscriptions term = consumeService.term();
+        LeaderSubscriptions term = shared.term();
         Runnable nextLeaderKnows = () -> {};
         term.executeAsLeader(
                 () -> held.forEach(input -> term.withSubscription(

@@ -19,18 +19,19 @@ import java.util.List;
 import java.util.Optional;
 
 /** Implements {@link BatchReader}. Committed log entries never change, so followers can serve reads too. */
-public final class BatchReadService implements BatchReader {
+final class BatchReadService implements BatchReader {
     private static final int RANGES_PER_READ_MIN = 8;
     private static final int RANGES_PER_READ_MAX = 1024;
 
-    private final ConsumeService consumeService;
+    private final ConsumeContext shared;
+    private final RecreatedTopicOffsetGuard offsetGuard;
     private final ClientRegistry clients;
     private final ReplicatedState state;
     private final BatchLoader loader;
 
-    public BatchReadService(
-            ConsumeService consumeService, ClientRegistry clients, ReplicatedState state, BatchLoader loader) {
-        this.consumeService = consumeService;
+    BatchReadService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuard, ClientRegistry clients, ReplicatedState state, BatchLoader loader) {
+        this.shared = shared;
+ this.offsetGuard = offsetGuard;
         this.clients = clients;
         this.state = state;
         this.loader = loader;
@@ -48,7 +49,7 @@ public final class BatchReadService implements BatchReader {
 
     @Override
     public boolean isPaused(String group) {
-        return consumeService.pauseOf(group).isPresent();
+        return shared.pauseOf(group).isPresent();
     }
 
     private final class ReadSession implements Session {
@@ -65,7 +66,7 @@ public final class BatchReadService implements BatchReader {
         @Override
         public Cursor open(Caller caller, QueueName queue, String clientTopic, long offset) {
             TopicView topic =
-                    consumeService.dependencies().topicAccess().requireAuthorizedTopic(caller, Use.READ, queue.topic());
+                    shared.dependencies().topicAccess().requireAuthorizedTopic(caller, Use.READ, queue.topic());
             if (!topic.hasQueue(queue.queueId())) {
                 throw new BrokerError(
                         ErrorCode.BAD_REQUEST,
@@ -73,7 +74,7 @@ public final class BatchReadService implements BatchReader {
                                 + ", it has " + topic.queueCount());
             }
             ClientPosition position =
-                    consumeService.offsetGuard().clientPosition(caller, topic, queue.queueId(), false);
+                    offsetGuard.clientPosition(caller, topic, queue.queueId(), false);
             return new QueueCursor(
                     BatchReadService.this,
                     this,
@@ -112,7 +113,7 @@ public final class BatchReadService implements BatchReader {
             // Only the leader rejects an offset past the end of the queue, because a follower may simply not have
             // applied the newest messages yet.
             boolean leading =
-                    reader.consumeService.dependencies().leadership().view().isLeader();
+                    reader.shared.dependencies().leadership().view().isLeader();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
                 return offsetOutOfRangeResult(bounds);
             }

@@ -9,6 +9,7 @@ import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.queue.StoredMessages;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -25,6 +26,9 @@ final class LeasedMessageLoader {
      */
     private static final int BATCHABLE_MESSAGE_BYTES_MAX = (4 << 20) - 1024;
 
+    /** The next offsets of a queue that have no message to deliver. There is at least one interval. */
+    record Gaps(int queueId, List<OffsetInterval> intervals) {}
+
     private final QueueMessageSource queueMessages;
     private final int topicId;
     private final LeasedBatch batch;
@@ -35,8 +39,7 @@ final class LeasedMessageLoader {
     private long bytes;
     private int messageCount;
     private boolean memoryExhausted;
-    private int gapQueueId;
-    private List<OffsetInterval> gaps = List.of();
+    private Optional<Gaps> gaps = Optional.empty();
 
     /** @param batchBytesMax the size limit of a consumer that accepts whole batches; 0 for other consumers */
     LeasedMessageLoader(
@@ -58,13 +61,9 @@ final class LeasedMessageLoader {
         return slice < loadedMessages.size() ? loadedMessages.get(slice) : List.of();
     }
 
-    /** Returns the next gaps of {@link #gapQueueId}, if loading stopped because a leased message is compacted or aborted. */
-    List<OffsetInterval> gaps() {
+    /** Returns the next gaps of a queue, if loading stopped because a leased message is compacted or aborted. */
+    Optional<Gaps> gaps() {
         return gaps;
-    }
-
-    int gapQueueId() {
-        return gapQueueId;
     }
 
     Stream<StoredMessages> allMessages() {
@@ -152,13 +151,14 @@ final class LeasedMessageLoader {
         for (StoredMessages stored : messages) {
             boolean isLost = stored instanceof StoredMessage message && message.isLost();
             if ((stored.offset() > expected || isLost) && expected < slice.firstOffset() + slice.count()) {
-                gapQueueId = slice.queue().key.queueId();
-                gaps = queueMessages.gaps(topicId, gapQueueId, expected);
-                break;
+                int queueId = slice.queue().key.queueId();
+ List<OffsetInterval> next = queueMessages.gaps(topicId, queueId, expected);
+ gaps = next.isEmpty() ? Optional.empty() : Optional.of(new Gaps(queueId, next));
+ return !next.isEmpty() && next.get(0).from() < slice.firstOffset() + slice.count();
             }
             expected = stored.offset() + stored.count();
         }
-        return !gaps.isEmpty() && gaps.get(0).from() < slice.firstOffset() + slice.count();
+        return false;
     }
 
     private static boolean isOversized(StoredMessages message) {

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.state.topic.TopicCatalog.Change;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.name.ResourceNames;
@@ -42,16 +43,16 @@ final class MissingTopicWaiters {
         }
     }
 
-    private final ConsumeService service;
+    private final LeaseContext leases;
 
     private final Map<String, Set<WaitingReceive>> waiting = new HashMap<>();
     private final Set<String> reportedTopics = new HashSet<>();
 
-    MissingTopicWaiters(ConsumeService service) {
-        this.service = service;
-        service.dependencies().topics().onChange(change -> {
+    MissingTopicWaiters(LeaseContext leases) {
+        this.leases = leases;
+        leases.topics().onChange(change -> {
             if (change instanceof Change.Created created) {
-                service.loop().execute(() -> onTopicCreated(created.topic().name()));
+                leases.loop().execute(() -> onTopicCreated(created.topic().name()));
             }
         });
     }
@@ -59,13 +60,13 @@ final class MissingTopicWaiters {
     /** Returns whether the first write would create the topic, as always for a dead-letter topic. Thread-safe. */
     boolean canBeAutoCreated(String topic) {
         return ResourceNames.isDlqTopic(topic)
-                || (service.config().autoCreateTopics() && ResourceNames.isAutoCreatable(topic));
+                || (leases.config().autoCreateTopics() && ResourceNames.isAutoCreatable(topic));
     }
 
     /** @param retry restarts the receive request once the topic exists */
     void await(
             String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable retry) {
-        if (service.dependencies().topics().topic(topic).isPresent()) {
+        if (leases.topics().topic(topic).isPresent()) {
             retry.run();
             return;
         }
@@ -82,13 +83,13 @@ final class MissingTopicWaiters {
         }
         WaitingReceive wait = new WaitingReceive(topic, slots, retry);
         waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
-        wait.timeout = Optional.of(service.loop().scheduleAt(untilNanos, () -> {
+        wait.timeout = Optional.of(leases.loop().scheduleAt(untilNanos, () -> {
             removeWaiter(wait);
             completion.reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "there is no topic " + topic + " yet; it is created when the first message is sent");
         }));
-        completion.onCancel(() -> service.loop().execute(() -> removeWaiter(wait)));
+        completion.onCancel(() -> leases.loop().execute(() -> removeWaiter(wait)));
     }
 
     private void onTopicCreated(String topic) {

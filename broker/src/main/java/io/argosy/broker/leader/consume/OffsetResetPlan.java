@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.ConsumeService.ResetMode.SEEK;
+import static io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode.SEEK;
 
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;

@@ -8,6 +8,8 @@ import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -17,6 +19,7 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -25,46 +28,45 @@ import java.util.OptionalLong;
  * Implements {@link ConsumerOffsetApi}. A request is validated on the calling thread. Offset commits then run on a
  * single event loop thread, which determines their order.
  */
-record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi {
+record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuard, RestoredOffsetGuard restoreGuard, RemotingGroupRegistry remotingGroups, StartOffsetResolver startOffsets) implements ConsumerOffsetApi {
 
     @Override
     public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
         GroupQueueKey queue = authorize(context, target);
         ConsumeValidator.validateOffset(offset);
-        consumeService.requireNoKafkaMembers(
-                context, queue.group(), target.queue().topic());
-        RecreatedTopicOffsetGuard.ClientPosition reader = consumeService
-                .offsetGuard()
+        ConsumerKind kind = target.usesRemotingProtocol() ? ConsumerKind.REMOTING : ConsumerKind.PULL;
+ shared.groups().admit(context, kind, queue.group(), List.of(target.queue().topic()));
+        RecreatedTopicOffsetGuard.ClientPosition reader = offsetGuard
                 .clientPosition(context, topicOf(queue), queue.queueId(), target.usesRemotingProtocol());
         if (reader.isStaleCommit(offset)) {
             commitStartOfRecreatedTopic(queue, completion);
             return;
         }
         if (target.usesRemotingProtocol()) {
-            consumeService.restoreGuard().ifPresent(guard -> guard.admitCommit(context, queue, offset));
+            restoreGuard.admitCommit(context, queue, offset);
         }
         reader.onCommitted(offset);
         long before =
-                consumeService.dependencies().groupTable().pullOffset(queue).orElse(offset);
+                shared.dependencies().groupTable().pullOffset(queue).orElse(offset);
         Optional<ProgressChange> remotingChange = target.usesRemotingProtocol()
                 ? Optional.of(progressChangeForRemotingCommit(
-                        queue, consumeService.remotingPullCoordinator().commit(context, queue, offset)))
+                        queue, remotingGroups.commit(context, queue, offset)))
                 : Optional.empty();
-        consumeService.runOnLeaderLoop(completion, () -> {
-            new ProgressLog(consumeService)
+        shared.progress().runAsLeader(completion, () -> {
+            shared.progress()
                     .chargeCommit(context, queue.group(), Map.of(target.queue(), new CommittedOffset(offset, "")));
             propose(queue, remotingChange.orElseGet(() -> progressChangeForPullCommit(queue, offset)), completion);
         });
-        consumeService.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int)
+        shared.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int)
                 Math.max(0, offset - before));
     }
 
     /** Replaces a commit meant for the deleted topic with offset 0, unless the new topic already has a commit. */
     private void commitStartOfRecreatedTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
-        if (consumeService.dependencies().groupTable().copyProgress(queue).isPresent()) {
+        if (shared.dependencies().groupTable().copyProgress(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);
         } else {
-            consumeService.runOnLeaderLoop(
+            shared.progress().runAsLeader(
                     completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
         }
     }
@@ -93,7 +95,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
      * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead.
      */
     private ProgressChange progressChangeForPullCommit(GroupQueueKey queue, long offset) {
-        if (!consumeService.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
+        if (!shared.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
             QueueProgress progress = progressOf(queue);
             boolean onlyCommits = !progress.hasStartOffset()
                     || (!progress.hasLeases() && progress.pullOffset().orElse(0) >= progress.baseOffset());
@@ -105,22 +107,22 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     }
 
     private QueueProgress progressOf(GroupQueueKey queue) {
-        return consumeService.dependencies().groupTable().copyProgress(queue).orElseGet(QueueProgress::new);
+        return shared.dependencies().groupTable().copyProgress(queue).orElseGet(QueueProgress::new);
     }
 
     private void propose(GroupQueueKey queue, ProgressChange change, Completion<EmptyResult> completion) {
-        if (consumeService.rejectIfOverloaded(completion)) {
+        if (shared.progress().rejectIfOverloaded(completion)) {
             return;
         }
-        consumeService.replicator().enqueue(queue, change);
+        shared.replicator().enqueue(queue, change);
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
         if (!(change instanceof ProgressChange.PullCommitted)
-                && consumeService.term().isLoaded(key)) {
+                && shared.term().isLoaded(key)) {
             // Reload the consumer group's in-memory delivery state. Members that acknowledge single messages then also
             // continue at the committed offset.
-            consumeService.term().reopen(key);
+            shared.term().reopen(key);
         }
-        consumeService.runAfterProgressCommitted(completion, () -> completion.complete(EmptyResult.DONE));
+        shared.progress().runAfterCommit(completion, () -> completion.complete(EmptyResult.DONE));
     }
 
     @Override
@@ -128,25 +130,23 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         GroupQueueKey queue = authorize(context, target);
         TopicView topic = topicOf(queue);
         if (target.usesRemotingProtocol()) {
-            consumeService
-                    .offsetGuard()
+            offsetGuard
                     .clientPosition(context, topic, queue.queueId(), true)
                     .clear();
         }
         Runnable respond = () -> respondWithOffset(context, queue, target.usesRemotingProtocol(), completion);
-        consumeService.runAfterLeadershipConfirmed(
+        shared.progress().runAfterLeadershipConfirmed(
                 completion,
-                () -> consumeService
-                        .startOffsetResolver()
+                () -> startOffsets
                         .commitIfStartingAtLatest(queue.group(), topic, completion, respond));
     }
 
     private void respondWithOffset(
             CallContext context, GroupQueueKey queue, boolean remoting, Completion<Long> completion) {
         if (remoting) {
-            consumeService.restoreGuard().ifPresent(guard -> guard.onResumed(context, queue));
+            restoreGuard.onResumed(context, queue);
         }
-        ConsumerGroupTable groupTable = consumeService.dependencies().groupTable();
+        ConsumerGroupTable groupTable = shared.dependencies().groupTable();
         OptionalLong offset = remoting
                 ? groupTable
                         .copyProgress(queue)
@@ -154,17 +154,14 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
                         .orElse(OptionalLong.empty())
                 : groupTable.pullOffset(queue);
         if (offset.isEmpty() && remoting) {
-            offset = consumeService.startOffsetResolver().earliestStartOffset(queue);
+            offset = startOffsets.earliestStartOffset(queue);
         }
         if (offset.isPresent()) {
-            long resumeOffset = consumeService
-                    .remotingPullCoordinator()
+            long resumeOffset = remotingGroups
                     .onOffsetQuery(context, queue)
                     .orElse(0);
             long reported = Math.max(offset.getAsLong(), resumeOffset);
-            consumeService
-                    .restoreGuard()
-                    .ifPresent(guard -> guard.onOffsetReported(context, queue.topicId(), queue.queueId(), reported));
+            restoreGuard.onOffsetReported(context, queue.topicId(), queue.queueId(), reported);
             completion.complete(reported);
         } else {
             completion.reject(
@@ -177,11 +174,11 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         ConsumeValidator.requireClientId(context);
         String name = query.queue().topic();
         Optional<TopicView> found =
-                consumeService.dependencies().topicAccess().findAuthorizedTopic(context, Use.ACKNOWLEDGE, name);
+                shared.dependencies().topicAccess().findAuthorizedTopic(context, Use.ACKNOWLEDGE, name);
         if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
             // Report offset 0 instead of an error. Clients see a dead-letter topic in the routing metadata even before
             // its first message has created it.
-            consumeService.runAfterLeadershipConfirmed(completion, () -> completion.complete(0L));
+            shared.progress().runAfterLeadershipConfirmed(completion, () -> completion.complete(0L));
             return;
         }
         TopicView topic = found.orElseThrow(() -> TopicAccessChecker.notFound(name));
@@ -190,17 +187,15 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
         }
-        consumeService.runAfterLeadershipConfirmed(completion, () -> {
+        shared.progress().runAfterLeadershipConfirmed(completion, () -> {
             long offset = offsetOf(query, topic.topicId(), queueId);
-            consumeService
-                    .restoreGuard()
-                    .ifPresent(guard -> guard.onOffsetReported(context, topic.topicId(), queueId, offset));
+            restoreGuard.onOffsetReported(context, topic.topicId(), queueId, offset);
             completion.complete(offset);
         });
     }
 
     private long offsetOf(OffsetQuery query, int topicId, int queueId) {
-        QueueMessageSource queues = consumeService.queueMessages();
+        QueueMessageSource queues = shared.queueMessages();
         return switch (query.position()) {
             case BEGINNING -> queues.minOffset(topicId, queueId);
             case END -> queues.stableOffset(topicId, queueId);
@@ -214,7 +209,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
 
     private GroupQueueKey authorize(CallContext context, GroupQueue target) {
         ConsumeValidator.requireClientId(context);
-        TopicAccessChecker topicAccess = consumeService.dependencies().topicAccess();
+        TopicAccessChecker topicAccess = shared.dependencies().topicAccess();
         String group = topicAccess.authorizeGroup(context, target.group());
         TopicView topic = topicAccess.requireAuthorizedTopic(
                 context, Use.ACKNOWLEDGE, target.queue().topic());
@@ -222,7 +217,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     }
 
     private TopicView topicOf(GroupQueueKey queue) {
-        Optional<TopicView> topic = consumeService.dependencies().topics().topic(queue.topicId());
+        Optional<TopicView> topic = shared.dependencies().topics().topic(queue.topicId());
         return topic.orElseThrow(() -> new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the topic was deleted"));
     }
 }

@@ -9,6 +9,8 @@ import io.argosy.broker.api.PullByOffsetApi;
 import io.argosy.broker.api.ReadLimits;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.FilterScanner.ScanResult;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
@@ -47,18 +49,24 @@ final class PullService implements PullByOffsetApi {
 
     private record QueueKey(int topicId, int queueId) {}
 
-    private final ConsumeService consumeService;
+    private final ConsumeContext shared;
+    private final RecreatedTopicOffsetGuard offsetGuard;
+    private final RestoredOffsetGuard restoreGuard;
+    private final RemotingGroupRegistry remotingGroups;
     private final Map<QueueKey, Set<PendingPull>> pullsByQueue = new HashMap<>();
 
-    PullService(ConsumeService consumeService) {
-        this.consumeService = consumeService;
+    PullService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuard, RestoredOffsetGuard restoreGuard, RemotingGroupRegistry remotingGroups) {
+ this.shared = shared;
+ this.offsetGuard = offsetGuard;
+ this.restoreGuard = restoreGuard;
+ this.remotingGroups = remotingGroups;
     }
 
     @Override
     public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
-        consumeService.enableAppendNotifications();
+        shared.enableAppendNotifications();
         PendingPull pull = new PendingPull(request, context, completion);
-        consumeService.runOnLeaderLoop(completion, pull::read);
+        shared.progress().runAsLeader(completion, pull::read);
     }
 
     // ---- on the event loop ----
@@ -133,33 +141,34 @@ final class PullService implements PullByOffsetApi {
         PendingPull(PullRequest request, CallContext context, Completion<PullResult> completion) {
             ConsumeValidator.requireClientId(context);
             this.context = context;
-            TopicAccessChecker access = consumeService.dependencies().topicAccess();
+            TopicAccessChecker access = shared.dependencies().topicAccess();
             this.group = access.authorizeGroup(context, request.group());
             this.topic = access.requireAuthorizedTopic(
                     context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.validateQueueId(topic, request.queue());
-            this.filter = consumeService.dependencies().liveness().compile(request.filter());
+            this.filter = shared.dependencies().liveness().compile(request.filter());
             this.usesRemotingProtocol = request.mode() == PullMode.REMOTING_CONSUMER;
             this.requestedOffset = ConsumeValidator.validateOffset(request.offset());
             this.nextOffset = requestedOffset;
             this.clientPosition = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolConsumerGroup(group)
                     ? Optional.of(
-                            consumeService.offsetGuard().clientPosition(context, topic, queueId, usesRemotingProtocol))
+                            offsetGuard.clientPosition(context, topic, queueId, usesRemotingProtocol))
                     : Optional.empty();
             if (clientPosition.isPresent()) {
-                consumeService.requireNoKafkaMembers(context, group, topic.name());
+                ConsumerKind kind = usesRemotingProtocol ? ConsumerKind.REMOTING : ConsumerKind.PULL;
+ shared.groups().admit(context, kind, group, List.of(topic.name()));
             }
             this.messagesMax = Math.max(1, Math.min(request.messagesMax(), ReadLimits.MESSAGES_MAX));
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
-                    request.waitMax(), context, consumeService.loop().nanoTime());
+                    request.waitMax(), context, shared.loop().nanoTime());
             this.completion = completion;
-            this.memory = consumeService.responseMemory(context);
+            this.memory = shared.responseMemory(context);
         }
 
         /** Continues after new messages have arrived, or fails if the caller's permission was revoked meanwhile. */
         void resume() {
             Optional<BrokerError> lost =
-                    consumeService.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
+                    shared.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
             if (lost.isPresent()) {
                 memory.release();
                 completion.reject(lost.get());
@@ -169,19 +178,19 @@ final class PullService implements PullByOffsetApi {
         }
 
         void read() {
-            consumeService.dependencies().workers().execute(this::load);
+            shared.dependencies().workers().execute(this::load);
         }
 
         private void load() {
-            Optional<Pause> pause = clientPosition.isPresent() ? consumeService.pauseOf(group) : Optional.empty();
+            Optional<Pause> pause = clientPosition.isPresent() ? shared.pauseOf(group) : Optional.empty();
             if (pause.isPresent()) {
                 memory.release();
                 respondPaused(pause.get());
                 return;
             }
-            long stable = consumeService.queueMessages().stableOffset(topic.topicId(), queueId);
-            long max = consumeService.queueMessages().maxOffset(topic.topicId(), queueId);
-            long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
+            long stable = shared.queueMessages().stableOffset(topic.topicId(), queueId);
+            long max = shared.queueMessages().maxOffset(topic.topicId(), queueId);
+            long min = shared.queueMessages().minOffset(topic.topicId(), queueId);
             if (requestedOffset > min
                     && clientPosition
                             .filter(position -> position.isOfDeletedTopic(requestedOffset))
@@ -207,7 +216,7 @@ final class PullService implements PullByOffsetApi {
             if (nextOffset > max && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
-                consumeService.runAfterLeadershipConfirmed(completion, () -> {
+                shared.progress().runAfterLeadershipConfirmed(completion, () -> {
                     leaderConfirmed = true;
                     load();
                 });
@@ -220,13 +229,13 @@ final class PullService implements PullByOffsetApi {
                         nearest));
             } else if (nextOffset >= stable) {
                 memory.release();
-                consumeService.loop().execute(this::park);
+                shared.loop().execute(this::park);
             } else if (!memory.reserve()) {
-                consumeService.loop().execute(this::awaitMemory);
+                shared.loop().execute(this::awaitMemory);
             } else {
                 CompletableFuture<Void> unused = scanQueue(stable)
                         .thenAcceptAsync(
-                                this::onScanned, consumeService.dependencies().workers())
+                                this::onScanned, shared.dependencies().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
                                 onFailure(failure);
@@ -236,12 +245,9 @@ final class PullService implements PullByOffsetApi {
         }
 
         private OptionalLong offsetAfterRestore() {
-            return consumeService
-                    .restoreGuard()
-                    .filter(guard -> usesRemotingProtocol && clientPosition.isPresent())
-                    .map(guard -> guard.admitPull(
-                            context, new GroupQueueKey(group, topic.topicId(), queueId), requestedOffset))
-                    .orElse(OptionalLong.empty());
+            return usesRemotingProtocol && clientPosition.isPresent()
+                    ? restoreGuard.admitPull(context, new GroupQueueKey(group, topic.topicId(), queueId), requestedOffset)
+                    : OptionalLong.empty();
         }
 
         private void onFailure(Throwable failure) {
@@ -260,7 +266,7 @@ final class PullService implements PullByOffsetApi {
                 completion.reject(ErrorCode.FORBIDDEN, ReceiveOperation.pausedText(pause));
                 return;
             }
-            EventLoop loop = consumeService.loop();
+            EventLoop loop = shared.loop();
             loop.execute(() -> loop.scheduleAt(
                     loop.nanoTime() + Math.min(PAUSE_RECHECK_NANOS, pollUntilNanos - loop.nanoTime()),
                     this::completeEmpty));
@@ -268,15 +274,14 @@ final class PullService implements PullByOffsetApi {
 
         private CompletableFuture<ScanResult> scanQueue(long max) {
             MessageFilter applied = usesRemotingProtocol
-                    ? consumeService.remotingPullCoordinator().filterOfPull(context, group, topic.name(), filter)
+                    ? remotingGroups.filterOfPull(context, group, topic.name(), filter)
                     : filter;
             long bytesMax = memory.loadBytesMax();
             if (!applied.matchesAll()) {
-                return consumeService
-                        .scanner()
+                return shared.progress().context().scanner()
                         .scanQueue(topic.topicId(), queueId, applied, nextOffset, max, messagesMax, bytesMax);
             }
-            return consumeService
+            return shared
                     .queueMessages()
                     .read(topic.topicId(), queueId, nextOffset, messagesMax, bytesMax)
                     .thenApply(messages -> new ScanResult(
@@ -299,7 +304,7 @@ final class PullService implements PullByOffsetApi {
                 // filter, was just deleted by retention, or was re-published from a dead-letter queue for another
                 // consumer group.
                 nextOffset = Math.max(nextOffset, scan.endOffset());
-                if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
+                if (shared.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();
                     clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
                     completeEmpty();
@@ -312,7 +317,7 @@ final class PullService implements PullByOffsetApi {
                     .mapToLong(message -> message.bytes().remaining())
                     .sum())) {
                 memory.release();
-                consumeService.loop().execute(this::awaitMemory);
+                shared.loop().execute(this::awaitMemory);
                 return;
             }
             List<DeliveredMessage> delivered = new ArrayList<>();
@@ -323,8 +328,7 @@ final class PullService implements PullByOffsetApi {
                         DeliveryMetadata.forPull(localName, queueId, message.offset(), message.timestampMillis())));
             }
             if (usesRemotingProtocol) {
-                consumeService
-                        .remotingPullCoordinator()
+                remotingGroups
                         .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
             }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
@@ -335,12 +339,12 @@ final class PullService implements PullByOffsetApi {
         private boolean isRetryForOtherMembers(StoredMessage message) {
             return usesRemotingProtocol
                     && topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                    && consumeService.remotingPullCoordinator().isRetryForOtherMembers(context, group, message);
+                    && remotingGroups.isRetryForOtherMembers(context, group, message);
         }
 
         private void awaitMemory() {
             memory.await(
-                    consumeService.loop(),
+                    shared.loop(),
                     pollUntilNanos,
                     completion,
                     this::read,
@@ -348,31 +352,31 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void park() {
-            consumeService.term().whenLeading(this::parkWhileLeading, completion::notLeader);
+            shared.term().whenLeading(this::parkWhileLeading, completion::notLeader);
         }
 
         private void parkWhileLeading() {
-            if (consumeService.queueMessages().stableOffset(topic.topicId(), queueId) > nextOffset) {
+            if (shared.queueMessages().stableOffset(topic.topicId(), queueId) > nextOffset) {
                 read();
                 return;
             }
-            if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
+            if (shared.loop().nanoTime() - pollUntilNanos >= 0) {
                 completeEmpty();
                 return;
             }
             Set<PendingPull> others = pullsByQueue.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
-            if (others.size() >= consumeService.config().longPollsPerSubscriptionMax()
-                    || !consumeService.longPollSlots(context).tryReserve(1)) {
+            if (others.size() >= shared.config().longPollsPerSubscriptionMax()
+                    || !shared.longPollSlots(context).tryReserve(1)) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
                 return;
             }
             parked = true;
             others.add(this);
-            timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, () -> {
+            timeout = Optional.of(shared.loop().scheduleAt(pollUntilNanos, () -> {
                 unpark();
                 completeEmpty();
             }));
-            completion.onCancel(() -> consumeService.loop().execute(this::unpark));
+            completion.onCancel(() -> shared.loop().execute(this::unpark));
         }
 
         private void completeEmpty() {
@@ -383,7 +387,7 @@ final class PullService implements PullByOffsetApi {
         private void unpark() {
             if (parked) {
                 parked = false;
-                consumeService.longPollSlots(context).release(1);
+                shared.longPollSlots(context).release(1);
                 timeout.ifPresent(EventLoop.Timer::cancel);
                 pullsByQueue.computeIfPresent(key(), (key, pulls) -> {
                     pulls.remove(this);

@@ -12,6 +12,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.deadletter.DeadLetterMover;
 import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
 import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveRequest;
 import io.argosy.broker.leader.leases.EventLoop;
@@ -24,18 +25,20 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.RangeDelivery;
+import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Implements {@link ReceiveAndAckApi}. A request is validated on the calling thread and executed on the event loop. An
  * acknowledgement or lease change completes once it is committed in the Raft log. Receive requests are delegated to
  * {@link ReceiveOperation}.
  */
-record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters topicWaiters)
+record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWaiters, DeliveryLeadershipCheck leadershipCheck, DeadLetterMover deadLetters, Function<String, List<TopicQueues>> otherQueues)
         implements ReceiveAndAckApi {
 
     /** How long a message stays hidden from consumers while it is being moved to the dead-letter queue. */
@@ -51,9 +54,9 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** @throws BrokerError if the caller may not acknowledge messages of the topic for the consumer group */
     private Target authorize(CallContext context, GroupTopic source) {
-        consumeService.enableAppendNotifications();
+        shared.enableAppendNotifications();
         ConsumeValidator.requireClientId(context);
-        TopicAccessChecker topicAccess = consumeService.dependencies().topicAccess();
+        TopicAccessChecker topicAccess = shared.dependencies().topicAccess();
         return new Target(
                 topicAccess.authorizeGroup(context, source.group()),
                 topicAccess.requireAuthorizedTopic(context, Use.ACKNOWLEDGE, source.topic()));
@@ -61,17 +64,17 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     @Override
     public void receive(CallContext context, ReceiveRequest request, Completion<Delivery> completion) {
-        consumeService.enableAppendNotifications();
+        shared.enableAppendNotifications();
         try {
-            consumeService.runOnLeaderLoop(
-                    completion, new ReceiveOperation(consumeService, request, context, completion)::start);
+            shared.progress().runAsLeader(
+                    completion, new ReceiveOperation(shared, leadershipCheck, otherQueues, request, context, completion)::start);
         } catch (BrokerError error) {
             String topic = request.source().topic();
             if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !topicWaiters.canBeAutoCreated(topic)) {
                 completion.reject(error);
                 return;
             }
-            EventLoop loop = consumeService.loop();
+            EventLoop loop = shared.loop();
             long sinceNanos = loop.nanoTime();
             long untilNanos = ConsumeValidator.pollUntilNanos(request.waitMax(), context, sinceNanos);
             Runnable again = () -> receive(
@@ -81,7 +84,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             loop.execute(() -> topicWaiters.await(
                     topic,
                     request.source().group(),
-                    consumeService.longPollSlots(context),
+                    shared.longPollSlots(context),
                     untilNanos,
                     completion,
                     again));
@@ -130,20 +133,20 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     private void renew(
             List<String> handles, CallContext context, ActiveSubscription subscription, Completion<BitSet> completion) {
-        if (!consumeService.deliverySettings().hasAckTimeouts()) {
+        if (!shared.deliverySettings().hasAckTimeouts()) {
             completion.reject(
                     ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
             return;
         }
-        if (consumeService.rejectIfOverloaded(completion)) {
+        if (shared.progress().rejectIfOverloaded(completion)) {
             return;
         }
-        long now = consumeService.nowMillis();
-        String holder = consumeService.leaseHolder(context);
+        long now = shared.nowMillis();
+        String holder = shared.leaseHolder(context);
         BitSet ended = new BitSet();
         int earlyCount = 0;
         for (int i = 0; i < handles.size(); i++) {
-            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consumeService.brokerGroup());
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), shared.brokerGroup());
             long untilMillis = handle.map(subscription.subscription.leases.pushLeases::heldUntilMillis)
                     .orElse(0L);
             if (handle.isEmpty() || !subscription.subscription.leases.pushLeases.renew(handle.get(), holder, now)) {
@@ -171,7 +174,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     private void chargeLeaseChanges(CallContext context, ActiveSubscription subscription, long count, String texts) {
         long bytes = LogWriteMeter.entryBytes(subscription.key.group() + texts) + count * LogWriteMeter.CHANGE_BYTES;
-        consumeService
+        shared
                 .dependencies()
                 .topicAccess()
                 .logWrites()
@@ -179,15 +182,15 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     }
 
     private void withSubscription(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
-        consumeService.runOnLeaderLoop(
+        shared.progress().runAsLeader(
                 completion,
-                () -> consumeService
+                () -> shared
                         .term()
                         .withSubscription(target.group, target.topic, action, completion::notLeader));
     }
 
     private void ack(List<AckRange> ranges, ActiveSubscription subscription, Completion<BitSet> completion) {
-        if (consumeService.rejectIfOverloaded(completion)) {
+        if (shared.progress().rejectIfOverloaded(completion)) {
             return;
         }
         BitSet invalid = new BitSet();
@@ -195,13 +198,13 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         boolean mayWait = !subscription.subscription.isFifo();
         for (int i = 0; i < ranges.size(); i++) {
             AckRange range = ranges.get(i);
-            Optional<ReceiptHandle> first = ReceiptHandle.decode(range.receiptHandle(), consumeService.brokerGroup());
+            Optional<ReceiptHandle> first = ReceiptHandle.decode(range.receiptHandle(), shared.brokerGroup());
             invalid.set(i, first.isEmpty() || !ack(first.get(), range.count(), subscription));
             mayWait &= first.isPresent() && first.get().autoRenew();
         }
         subscription.wake();
         if (mayWait && invalid.isEmpty()) {
-            consumeService.replicator().onSharedCommit(commitListener(() -> completion.complete(invalid), completion));
+            shared.replicator().onSharedCommit(commitListener(() -> completion.complete(invalid), completion));
         } else {
             respondAfterCommit(invalid, completion);
         }
@@ -209,7 +212,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** Acknowledges each message of a range whose handle is valid, and returns whether all handles were. */
     private boolean ack(ReceiptHandle first, int count, ActiveSubscription subscription) {
-        if (count > 1 && subscription.subscription.leases.ackRange(first, count, consumeService.nowMillis())) {
+        if (count > 1 && subscription.subscription.leases.ackRange(first, count, shared.nowMillis())) {
             return true;
         }
         boolean valid = true;
@@ -221,7 +224,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** Returns true on success or if the message was already acknowledged, and false if the handle is invalid. */
     private boolean ack(ReceiptHandle handle, ActiveSubscription subscription) {
-        long now = consumeService.nowMillis();
+        long now = shared.nowMillis();
         return switch (subscription.subscription.leases.validateHandle(handle, now)) {
             case VALID -> {
                 subscription.subscription.leases.ack(handle);
@@ -229,7 +232,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             }
             case ACKNOWLEDGED -> true;
             case INVALID ->
-                consumeService.deliverySettings().hasAckTimeouts()
+                shared.deliverySettings().hasAckTimeouts()
                         && subscription.subscription.leases.ackExpiredLease(handle, now);
         };
     }
@@ -240,11 +243,11 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             CallContext context,
             ActiveSubscription subscription,
             Completion<String> completion) {
-        if (consumeService.rejectIfOverloaded(completion)) {
+        if (shared.progress().rejectIfOverloaded(completion)) {
             return;
         }
-        long now = consumeService.nowMillis();
-        Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), consumeService.brokerGroup())
+        long now = shared.nowMillis();
+        Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), shared.brokerGroup())
                 .filter(known -> subscription.subscription.leases.validateHandle(known, now) == HandleStatus.VALID);
         if (handle.isEmpty()) {
             subscription.wake();
@@ -257,7 +260,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         }
         ReceiptHandle changed = changeLease(handle.get(), invisibleMillis, change, context, subscription);
         subscription.wake();
-        consumeService.replicator().onCommit(outcome -> completeVisibilityChange(outcome, changed, completion));
+        shared.replicator().onCommit(outcome -> completeVisibilityChange(outcome, changed, completion));
     }
 
     /**
@@ -277,7 +280,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      * only for idempotent requests, because the request is retried at the next leader if the outcome is unknown.
      */
     private void afterCommit(Runnable callback, PendingRequest completion) {
-        consumeService.replicator().onCommit(commitListener(callback, completion));
+        shared.replicator().onCommit(commitListener(callback, completion));
     }
 
     private static Consumer<Outcome<?>> commitListener(Runnable callback, PendingRequest completion) {
@@ -294,7 +297,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** Required before treating a receipt handle as invalid, because a newer leader may have issued it. */
     private void afterLeadershipConfirmed(Runnable callback, PendingRequest completion) {
-        CompletableFuture<Void> unused = consumeService
+        CompletableFuture<Void> unused = shared
                 .term()
                 .leadershipConfirmation()
                 .whenComplete((done, failure) -> {
@@ -317,9 +320,9 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             VisibilityChange change,
             CallContext context,
             ActiveSubscription subscription) {
-        String failure = consumeService.isOn(Feature.FAILURE_REASONS) ? change.failureReason() : "";
-        long now = consumeService.nowMillis();
-        long nonce = consumeService.term().nextUniqueLeaseNonce();
+        String failure = shared.isOn(Feature.FAILURE_REASONS) ? change.failureReason() : "";
+        long now = shared.nowMillis();
+        long nonce = shared.term().nextUniqueLeaseNonce();
         long invisibleMillis = requestedMillis;
         if (handle.autoRenew()) {
             subscription.subscription.leases.onNacked(handle);
@@ -328,7 +331,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             // delivery to that group is already slowed down.
             invisibleMillis = subscription.backoff.isActive() || subscription.subscription.leases.isLastAttempt(handle)
                     ? 0
-                    : consumeService
+                    : shared
                             .deliverySettings()
                             .retryDelayMillis(
                                     subscription.key.group(),
@@ -337,23 +340,23 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
                                     change.enforceBackoff());
         }
         return subscription.subscription.leases.changeVisibility(
-                handle, consumeService.leaseHolder(context), now + invisibleMillis, nonce, failure);
+                handle, shared.leaseHolder(context), now + invisibleMillis, nonce, failure);
     }
 
     @Override
     public void deadLetter(
             CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion) {
         Target target = authorize(context, source);
-        ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, consumeService.brokerGroup())
+        ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, shared.brokerGroup())
                 .orElseThrow(() -> new BrokerError(ErrorCode.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
-        if (!consumeService.deliverySettings().limitsDeliveryAttempts()) {
+        if (!shared.deliverySettings().limitsDeliveryAttempts()) {
             throw new BrokerError(
                     ErrorCode.UNSUPPORTED,
                     "dead-letter queues need a higher feature level: run 'argosy raft features' to see what"
                             + " blocks the upgrade");
         }
         withSubscription(target, completion, subscription -> {
-            long now = consumeService.nowMillis();
+            long now = shared.nowMillis();
             if (subscription.subscription.leases.validateHandle(handle, now) != HandleStatus.VALID) {
                 subscription.wake();
                 afterLeadershipConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
@@ -363,7 +366,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             // Hide the message from other consumers while it moves to the dead-letter queue. Keep its receipt handle,
             // so that the client can retry with that handle after a leader change.
             Lease lease = subscription.subscription.leases.extendLease(
-                    handle, consumeService.leaseHolder(context), now + DLQ_LEASE_MILLIS);
+                    handle, shared.leaseHolder(context), now + DLQ_LEASE_MILLIS);
             GroupQueueKey queue = new GroupQueueKey(target.group, target.topic.topicId(), handle.queueId());
             Consumer<String> done = problem -> {
                 if (subscription.closed()) {
@@ -373,8 +376,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
                 }
             };
             String reason = "given up by its consumer";
-            consumeService
-                    .deadLetters()
+            deadLetters
                     .add(new MoveRequest(
                             subscription, queue, handle.offset(), lease, reason, MoveMode.TO_DLQ_WITH_RETRY, done));
         });
@@ -382,7 +384,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     private void completeVisibilityChange(Outcome<?> outcome, ReceiptHandle changed, Completion<String> completion) {
         if (outcome.isDone()) {
-            completion.complete(changed.encode(consumeService.brokerGroup()));
+            completion.complete(changed.encode(shared.brokerGroup()));
         } else if (outcome instanceof Outcome.NotLeader) {
             completion.notLeader();
         } else {

@@ -10,6 +10,8 @@ import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
 import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.FailingConsumerBackoff;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
@@ -43,6 +45,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,7 +72,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      */
     private static final long POLL_LIMIT_WHILE_DRAINING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final ConsumeService consumeService;
+    private final ConsumeContext shared;
+    private final DeliveryLeadershipCheck leadershipCheck;
     private final String group;
     private final TopicView topic;
     private final int messagesMax;
@@ -98,24 +102,24 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private boolean probe;
 
     /** @throws BrokerError if the request is invalid or not permitted */
-    ReceiveOperation(
-            ConsumeService consumeService,
+    ReceiveOperation(ConsumeContext shared, DeliveryLeadershipCheck leadershipCheck, Function<String, List<TopicQueues>> otherQueues,
             ReceiveRequest request,
             CallContext context,
             Completion<Delivery> completion) {
         ConsumeValidator.requireClientId(context);
-        this.consumeService = consumeService;
-        this.lastProposalAtArrival = consumeService.leadershipCheck().lastProposal();
+        this.shared = shared;
+ this.leadershipCheck = leadershipCheck;
+        this.lastProposalAtArrival = leadershipCheck.lastProposal();
         this.context = context;
         this.completion = completion;
-        this.memory = consumeService.responseMemory(context);
-        TopicAccessChecker access = consumeService.dependencies().topicAccess();
+        this.memory = shared.responseMemory(context);
+        TopicAccessChecker access = shared.dependencies().topicAccess();
         this.group = access.authorizeGroup(context, request.source().group());
         this.topic = access.requireAuthorizedTopic(
                 context, Use.READ, request.source().topic());
-        consumeService.requireNoKafkaMembers(context, group, topic.name());
-        this.filter = consumeService.dependencies().liveness().compile(request.filter());
-        this.clientId = consumeService.leaseHolder(context);
+        shared.groups().admit(context, ConsumerKind.LEASE, group, List.of(topic.name()));
+        this.filter = shared.dependencies().liveness().compile(request.filter());
+        this.clientId = shared.leaseHolder(context);
         this.messagesMax = Math.max(1, Math.min(request.messagesMax(), RangeDelivery.RECEIVE_MESSAGES_MAX));
         this.batchBytesMax = request.batchBytesMax();
         this.autoRenew = request.mode() != LeaseMode.TIMED;
@@ -130,11 +134,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         // The probe gets no messages at any feature level.
         this.cache = request.cache()
                 .filter(report ->
-                        report.assignment() == CacheReport.PROBE || consumeService.isOn(Feature.LEASE_ASSIGNMENTS));
-        long arrivalNanos = consumeService.loop().nanoTime() - context.alreadyWaitedNanos();
+                        report.assignment() == CacheReport.PROBE || shared.isOn(Feature.LEASE_ASSIGNMENTS));
+        long arrivalNanos = shared.loop().nanoTime() - context.alreadyWaitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
-                request.waitMax(), context, consumeService.loop().nanoTime());
-        long limitNanos = autoRenew ? Long.MAX_VALUE : pollLimitNanos();
+                request.waitMax(), context, shared.loop().nanoTime());
+        long limitNanos = autoRenew ? Long.MAX_VALUE : pollLimitNanos(otherQueues.apply(topic.name()));
         this.pollUntilNanos = untilNanos - arrivalNanos > limitNanos ? arrivalNanos + limitNanos : untilNanos;
     }
 
@@ -142,28 +146,27 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * Returns how long a RocketMQ SimpleConsumer may long-poll this broker group. If other broker groups also host the
      * topic, the time is limited, because the consumer polls them one at a time and the next one may have messages.
      */
-    private long pollLimitNanos() {
-        List<TopicQueues> others = consumeService.queuesInOtherBrokerGroups(topic.name());
+    private long pollLimitNanos(List<TopicQueues> others) {
         if (others.isEmpty()) {
             return Long.MAX_VALUE;
         }
-        boolean drains = consumeService.dependencies().topics().brokerGroupStage() != BrokerGroupStage.SERVING
+        boolean drains = shared.dependencies().topics().brokerGroupStage() != BrokerGroupStage.SERVING
                 || others.stream().anyMatch(placement -> placement.group().draining());
         return drains ? POLL_LIMIT_WHILE_DRAINING_NANOS : POLL_LIMIT_NANOS;
     }
 
     /** Starts the request. Must be called on the event loop while this replica is the leader. */
     void start() {
-        consumeService.term().ensureGroup(group);
-        consumeService.term().withSubscription(group, topic, this::evaluateCacheReport, completion::notLeader);
+        shared.term().ensureGroup(group);
+        shared.term().withSubscription(group, topic, this::evaluateCacheReport, completion::notLeader);
     }
 
     private void evaluateCacheReport(ActiveSubscription opened) {
         opened.setConsumingUser(context.identity().user());
         Poll poll = cache.map(report -> opened.subscription.leases.lostDeliveries.onReceive(
-                        clientId, report, receiveAttemptKey, consumeService.nowMillis(), this::endPoll))
+                        clientId, report, receiveAttemptKey, shared.nowMillis(), this::endPoll))
                 .orElse(Poll.NORMAL);
-        long nowNanos = consumeService.loop().nanoTime();
+        long nowNanos = shared.loop().nanoTime();
         pollUntilNanos = nowNanos + Math.min(pollUntilNanos - nowNanos, poll.waitNanosMax);
         if (poll.getsMessages) {
             onSubscriptionReady(opened);
@@ -175,9 +178,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void onSubscriptionReady(ActiveSubscription opened) {
         activeSubscription = Optional.of(opened);
-        consumeService.term().consumerCrashTracker().onPolled(clientId);
-        opened.subscription.leases.expire(consumeService.nowMillis());
-        if (consumeService.replicator().isOverloaded()) {
+        shared.term().consumerCrashTracker().onPolled(clientId);
+        opened.subscription.leases.expire(shared.nowMillis());
+        if (shared.replicator().isOverloaded()) {
             reject(ProgressReplicator.overloadError());
         } else if (!tryDeliver()) {
             park(opened, true);
@@ -186,12 +189,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void park(ActiveSubscription opened, boolean getsMessages) {
-        if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
+        if (shared.loop().nanoTime() - pollUntilNanos >= 0) {
             respondWithoutMessages();
             return;
         }
-        if (opened.waiters.size() >= consumeService.config().longPollsPerSubscriptionMax()
-                || !consumeService.longPollSlots(context).tryReserve(1)) {
+        if (opened.waiters.size() >= shared.config().longPollsPerSubscriptionMax()
+                || !shared.longPollSlots(context).tryReserve(1)) {
             reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
@@ -199,8 +202,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (getsMessages) {
             opened.waiters.addLast(this);
         }
-        timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, this::endPoll));
-        completion.onCancel(() -> consumeService.loop().execute(() -> {
+        timeout = Optional.of(shared.loop().scheduleAt(pollUntilNanos, this::endPoll));
+        completion.onCancel(() -> shared.loop().execute(() -> {
             if (parked) {
                 stopWaiting();
                 finished = true;
@@ -224,7 +227,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void unpark() {
         if (parked) {
             parked = false;
-            consumeService.longPollSlots(context).release(1);
+            shared.longPollSlots(context).release(1);
             timeout.ifPresent(EventLoop.Timer::cancel);
         }
     }
@@ -238,7 +241,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         if (parked) {
             Optional<BrokerError> lost =
-                    consumeService.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
+                    shared.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
             if (lost.isPresent()) {
                 unpark();
                 memory.release();
@@ -248,9 +251,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         ActiveSubscription opened = activeSubscription.orElseThrow();
         SubscriptionDispatcher subscription = opened.subscription;
-        long now = consumeService.nowMillis();
-        if (consumeService.deliverySettings().pauseOf(group, now).isPresent()
-                || consumeService.isReadViaRemoting(group, topic.name())) {
+        long now = shared.nowMillis();
+        if (shared.deliverySettings().pauseOf(group, now).isPresent()
+                || verdict() == Verdict.WITHHOLD) {
             opened.retrySoon();
             return false;
         }
@@ -267,7 +270,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             delivery = subscription.lease(fitting < messagesMax ? leaseRequest(now, fitting) : claim);
         }
         if (delivery.isEmpty()) {
-            if (consumeService.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId)) {
+            if (shared.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId)) {
                 // This consumer is already processing a message that is suspected of crashing consumers. It gets only
                 // one such message at a time, so check again soon.
                 opened.retrySoon();
@@ -286,16 +289,20 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return false;
         }
         unpark();
-        consumeService.term().responses().add(delivery);
+        shared.term().responses().add(delivery);
         if (delivery.resent()) {
             subscription.leases.onResent(delivery);
         }
         probe = opened.backoff.isActive()
-                || consumeService.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId);
+                || shared.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId);
         ackPromptly =
                 probe || subscription.isFifo() || subscription.stallReason() != SubscriptionDispatcher.StallReason.NONE;
         deliver(delivery);
         return true;
+    }
+
+    private Verdict verdict() {
+        return shared.groups().verdict(ConsumerKind.LEASE, group, topic.name());
     }
 
     /** Computes the lease at delivery time, because the consumer group's settings can change during a long poll. */
@@ -305,17 +312,17 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (!autoRenew) {
             kind = Lease.Kind.TIMED;
             leaseMillis = invisibleMillis;
-        } else if (clientRenewsLeases && consumeService.deliverySettings().hasAckTimeouts()) {
+        } else if (clientRenewsLeases && shared.deliverySettings().hasAckTimeouts()) {
             kind = Lease.Kind.RENEWABLE;
             leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();
         } else {
             kind = Lease.Kind.PUSH;
-            leaseMillis = consumeService
+            leaseMillis = shared
                     .deliverySettings()
                     .ackTimeout(group, topic.isFifo())
                     .toMillis();
         }
-        long nonce = consumeService.term().nextUniqueLeaseNonce();
+        long nonce = shared.term().nextUniqueLeaseNonce();
         // Each lease (record of a delivered message) stores a key that identifies the receive request. The key 0 is
         // reserved to mean that the consumer has certainly received the message. If a push consumer's request has no
         // ID, its key would be 0, so use the lease's unique number (nonce) instead.
@@ -344,7 +351,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void awaitMemory() {
         unpark();
-        memory.await(consumeService.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
+        memory.await(shared.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
             reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED_TEXT);
             activeSubscription.orElseThrow().wake();
         });
@@ -378,12 +385,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void respondWithoutMessages() {
-        Optional<Pause> pause = consumeService.pauseOf(group);
+        Optional<Pause> pause = shared.pauseOf(group);
         if (pause.isPresent()) {
             reject(ErrorCode.MESSAGE_NOT_FOUND, pausedText(pause.get()));
             return;
         }
-        if (consumeService.isReadViaRemoting(group, topic.name())) {
+        if (verdict() == Verdict.WITHHOLD) {
             reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "remoting consumers of the group are reading this topic: stop them before using this client");
@@ -408,7 +415,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                     case NONE -> "no message arrived within the polling time";
                     case IN_FLIGHT_LIMIT ->
                         "the group has reached its limit of "
-                                + consumeService.config().leasesMax()
+                                + shared.config().leasesMax()
                                 + " in-flight messages for this topic: delivery resumes when messages are acknowledged or"
                                 + " their invisible duration expires";
                     case IN_FLIGHT_MEMORY ->
@@ -438,12 +445,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             deliverAfterLeasesCommit(delivery);
             return;
         }
-        CompletableFuture<Void> confirmed = consumeService.leadershipCheck().confirm(delivery, lastProposalAtArrival);
+        CompletableFuture<Void> confirmed = leadershipCheck.confirm(delivery, lastProposalAtArrival);
         workers().execute(() -> loadAndRespond(delivery, confirmed));
     }
 
     private Executor workers() {
-        return consumeService.dependencies().workers();
+        return shared.dependencies().workers();
     }
 
     /**
@@ -452,7 +459,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * consumer.
      */
     private void deliverAfterLeasesCommit(LeasedBatch delivery) {
-        consumeService.replicator().onCommit(outcome -> {
+        shared.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
                 // No separate quorum check is needed: the successful commit proves that this replica was still the
                 // leader after the request arrived.
@@ -460,7 +467,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             } else if (outcome.isBusy()) {
                 deliverAfterLeasesCommit(delivery);
             } else {
-                consumeService.term().responses().remove(delivery);
+                shared.term().responses().remove(delivery);
                 memory.release();
                 completion.notLeader();
             }
@@ -469,7 +476,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
         var loader = new LeasedMessageLoader(
-                consumeService.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
+                shared.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
         // Inside a stage, a read that throws also reaches onDeliveryFailed.
         CompletableFuture<LeasedMessageLoader> loading =
                 CompletableFuture.completedFuture(loader).thenCompose(LeasedMessageLoader::load);
@@ -490,7 +497,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             // messages share a lease, so a client that confirms its messages could also confirm skipped ones. After a
             // failover, those could count as in flight, and block their ordering keys until the lease expires.
             memory.release();
-            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), false));
+            shared.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), false));
             return;
         }
         List<Delivery.Range> ranges = new ArrayList<>();
@@ -509,16 +516,16 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                         batchWaitMillis(delivery, expiresMillis)));
         if (delivered) {
             activeSubscription.orElseThrow().averageMessageBytes = (int) (loaded.bytes() / loaded.messageCount());
-            consumeService.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
+            shared.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
             if (autoRenew && !topic.isFifo()) {
-                completion.onResponseStalled(() -> consumeService.loop().execute(() -> redeliver(delivery)));
+                completion.onResponseStalled(() -> shared.loop().execute(() -> redeliver(delivery)));
             }
         }
         memory.release();
         if (!delivered || loaded.messageCount() < delivery.messageCount()) {
-            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
+            shared.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
         } else {
-            consumeService.term().responses().remove(delivery);
+            shared.term().responses().remove(delivery);
         }
     }
 
@@ -526,7 +533,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void redeliver(LeasedBatch delivery) {
         ActiveSubscription opened = activeSubscription.orElseThrow();
         if (!opened.closed()) {
-            opened.subscription.leases.pushLeases.endLeasesOfStalledResponse(delivery, consumeService.nowMillis());
+            opened.subscription.leases.pushLeases.endLeasesOfStalledResponse(delivery, shared.nowMillis());
             opened.wake();
         }
     }
@@ -541,7 +548,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                         && delivery.ranges().stream()
                                 .anyMatch(range -> range.queue().key.queueId() == topic.queueCount() - 1));
         long waitMillis = urgent ? RangeDelivery.URGENT_BATCH_WAIT_MILLIS : Long.MAX_VALUE;
-        long nowMillis = consumeService.nowMillis();
+        long nowMillis = shared.nowMillis();
         for (long deadline : expiresMillis) {
             if (deadline != 0) {
                 waitMillis = Math.min(waitMillis, Math.max(0, deadline - nowMillis) / 2);
@@ -553,7 +560,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private Delivery.Range toRange(LeasedRange slice, List<StoredMessages> messages) {
         long groupHash = activeSubscription.orElseThrow().subscription.leases.consumerGroupHash();
         LongFunction<String> handles = offset -> ReceiptHandle.of(slice.queue().key, groupHash, offset, slice.lease())
-                .encode(consumeService.brokerGroup());
+                .encode(shared.brokerGroup());
         return new Delivery.Range(slice.queue().key.queueId(), slice.lease().attempt(), handles, messages);
     }
 
@@ -562,7 +569,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         ActiveSubscription opened = activeSubscription.orElseThrow();
         if (opened.closed()) {
             reloadSubscription(() -> revokeLeases(delivery, loading, answered), () -> {
-                consumeService.term().responses().remove(delivery);
+                shared.term().responses().remove(delivery);
                 if (!answered && !completion.isCancelled()) {
                     completion.notLeader();
                 }
@@ -571,13 +578,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         boolean lost = false;
         boolean skipped = false;
-        boolean undone = consumeService.term().responses().remove(delivery);
+        boolean undone = shared.term().responses().remove(delivery);
         for (int i = 0; i < delivery.ranges().size(); i++) {
             LeasedRange slice = delivery.ranges().get(i);
             int queueId = slice.queue().key.queueId();
             List<StoredMessages> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
             List<StoredMessages> sent = answered ? loaded : List.of();
-            long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
+            long min = shared.queueMessages().minOffset(topic.topicId(), queueId);
             for (StoredMessages message : loaded) {
                 if (!message.isVisibleTo(group)) {
                     opened.subscription.leases.skip(queueId, message.offset());
@@ -597,10 +604,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 opened.subscription.leases.dropBelow(queueId, min);
             }
         }
-        if (loading.isPresent() && !loading.get().gaps().isEmpty()) {
-            lost = true;
-            opened.subscription.leases.skipGaps(
-                    loading.get().gapQueueId(), loading.get().gaps());
+        Optional<LeasedMessageLoader.Gaps> gaps = loading.flatMap(LeasedMessageLoader::gaps);
+ if (gaps.isPresent()) {
+ lost = true;
+ opened.subscription.leases.skipGaps(gaps.get().queueId(), gaps.get().intervals());
         }
         if (!answered && !completion.isCancelled()) {
             if (loading.filter(LeasedMessageLoader::memoryExhausted).isPresent()) {
@@ -609,7 +616,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 return;
             }
             if (skipped
-                    && consumeService.loop().nanoTime() - pollUntilNanos >= 0
+                    && shared.loop().nanoTime() - pollUntilNanos >= 0
                     && loading.orElseThrow().allMessages().noneMatch(message -> message.isVisibleTo(group))) {
                 respondWithoutMessages();
                 opened.wake();
@@ -633,8 +640,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * this request remain leased to it.
      */
     private void reloadSubscription(Runnable action, Runnable notLeader) {
-        LeaderSubscriptions term = consumeService.term();
-        if (consumeService.dependencies().topics().topic(topic.topicId()).isEmpty()) {
+        LeaderSubscriptions term = shared.term();
+        if (shared.dependencies().topics().topic(topic.topicId()).isEmpty()) {
             notLeader.run();
             return;
         }
@@ -656,7 +663,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             undoLeases(opened, slice, from, to);
         } else if (from < to) {
             opened.subscription.leases.pushLeases.shortenLeasesOfOmittedMessages(
-                    new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), consumeService.nowMillis());
+                    new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), shared.nowMillis());
         }
     }
 
@@ -674,16 +681,16 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             completion.notLeader();
             // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
             // available to other consumers again.
-            consumeService.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
+            shared.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
-            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
+            shared.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
         }
     }
 
     private void revokeLeasesOfUnsentMessages(LeasedBatch delivery) {
         ActiveSubscription opened = activeSubscription.orElseThrow();
-        if (consumeService.term().responses().remove(delivery) && !opened.closed()) {
+        if (shared.term().responses().remove(delivery) && !opened.closed()) {
             for (LeasedRange slice : delivery.ranges()) {
                 undoLeases(opened, slice, slice.firstOffset(), slice.firstOffset() + slice.count());
             }

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;
 
@@ -11,7 +12,7 @@ import java.util.Optional;
  * read of a queue. For RocketMQ remoting consumers, the topic ID is also replicated, so that the next leader knows it.
  * See docs/adr/0035. Thread-safe.
  */
-public final class RecreatedTopicOffsetGuard {
+final class RecreatedTopicOffsetGuard {
 
     /** There is one position per client and queue, of about 150 bytes. */
     private static final int POSITIONS_MAX = 50_000;
@@ -50,11 +51,11 @@ public final class RecreatedTopicOffsetGuard {
     }
 
     private final PerUserLruCache<Position> positions = new PerUserLruCache<>(POSITIONS_MAX);
-    private volatile Optional<ConsumerMetadataReplicator> metadataReplicator = Optional.empty();
+    private final ConsumerMetadataReplicator records;
 
-    /** Sets the replicator that tells the next leader which topic ID each remoting consumer last read. */
-    public void setReplicator(ConsumerMetadataReplicator consumers) {
-        metadataReplicator = Optional.of(consumers);
+    /** @param records tells the next leader which topic ID each remoting consumer last read */
+    RecreatedTopicOffsetGuard(ConsumerMetadataReplicator records) {
+        this.records = records;
     }
 
     ClientPosition clientPosition(Caller caller, TopicView topic, int queueId, boolean remoting) {
@@ -85,7 +86,7 @@ public final class RecreatedTopicOffsetGuard {
             this.key = key;
             this.topicId = topicId;
             this.usesRemotingProtocol = usesRemotingProtocol;
-            this.replicator = metadataReplicator.filter(consumers -> usesRemotingProtocol && consumers.isEnabled());
+            this.replicator = usesRemotingProtocol && records.isEnabled() ? Optional.of(records) : Optional.empty();
             this.term = replicator.map(ConsumerMetadataReplicator::term).orElse(0L);
         }
 

@@ -4,6 +4,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -23,7 +24,7 @@ import java.util.OptionalLong;
  * <p>Each consumer has a replicated number per queue. It is 0 for an unknown consumer. It is the negated offset of a consumer
  * that was told to go back. Once the consumer reads from a valid offset, it is the lowest offset that cannot be an undone one.
  */
-public final class RestoredOffsetGuard {
+final class RestoredOffsetGuard {
 
     static final Duration PERIOD = Duration.ofHours(24);
 
@@ -38,7 +39,7 @@ public final class RestoredOffsetGuard {
     /** The offset that this leader has last reported to each client for a queue. */
     private final PerUserLruCache<Long> reportedOffsets = new PerUserLruCache<>(REPORTED_OFFSETS_MAX);
 
-    public RestoredOffsetGuard(ReplicatedState state, ConsumerMetadataReplicator records, InstantSource clock) {
+    RestoredOffsetGuard(ReplicatedState state, ConsumerMetadataReplicator records, InstantSource clock) {
         this.points = state.restores().points();
         this.queues = state.queues();
         this.groupTable = state.consumerGroups();

@@ -2,6 +2,8 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
@@ -17,14 +19,13 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Chooses where a consumer starts to read a queue if its consumer group has no committed offset there. Applies to pull
- * consumers and to consumers that use RocketMQ's remoting protocol.
+ * Chooses where a consumer starts to read a queue if its consumer group has no committed offset there.
  */
-final class StartOffsetResolver {
+public final class StartOffsetResolver {
 
     private static final int SUBSCRIPTIONS_MAX = 10_000;
 
-    private final ConsumeService service;
+    private final ConsumeContext shared;
 
     /** Subscriptions that predate their topic. They start at its first message, even if set to the latest. */
     private final PerUserLruCache<Boolean> awaitedTopics = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
@@ -35,14 +36,14 @@ final class StartOffsetResolver {
     /** Prevents proposing start offsets again before they are applied. Used on the event loop only. */
     private final Set<GroupTopicKey> proposedKeys = new HashSet<>();
 
-    StartOffsetResolver(ConsumeService service) {
-        this.service = service;
+    StartOffsetResolver(ConsumeContext shared) {
+        this.shared = shared;
     }
 
     /** If the topic does not exist yet, makes the consumer group start at its first message. Thread-safe. */
-    void onSubscribed(String group, String topic) {
-        if (service.dependencies().topics().topic(topic).isEmpty()
-                && service.deliverySettings().startsAtLatest(group)) {
+    public void onSubscribed(String group, String topic) {
+        if (shared.dependencies().topics().topic(topic).isEmpty()
+                && shared.deliverySettings().startsAtLatest(group)) {
             awaitedTopics.put(PerUserLruCache.key(group, topic), true);
         }
     }
@@ -54,12 +55,12 @@ final class StartOffsetResolver {
      */
     void commitIfStartingAtLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                || !service.deliverySettings().startsAtLatest(group)
-                || service.dependencies().groupTable().hasPosition(group, topic.topicId())) {
+                || !shared.deliverySettings().startsAtLatest(group)
+                || shared.dependencies().groupTable().hasPosition(group, topic.topicId())) {
             action.run();
             return;
         }
-        QueueMessageSource queues = service.queueMessages();
+        QueueMessageSource queues = shared.queueMessages();
         boolean allNew =
                 awaitedTopics.get(PerUserLruCache.key(group, topic.name())).isPresent();
         List<Long> starts = IntStream.range(0, topic.queueCount())
@@ -69,25 +70,25 @@ final class StartOffsetResolver {
                 .toList();
         Runnable committed = () -> {
             awaitedTopics.remove(PerUserLruCache.key(group, topic.name()));
-            service.dependencies().workers().execute(action);
+            shared.dependencies().workers().execute(action);
         };
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
-        service.runOnLeaderLoop(completion, () -> commit(key, starts, completion, committed));
+        shared.progress().runAsLeader(completion, () -> commit(key, starts, completion, committed));
     }
 
     private void commit(GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {
-        ProgressReplicator replicator = service.replicator();
-        if (service.rejectIfOverloaded(completion)) {
+        ProgressReplicator replicator = shared.replicator();
+        if (shared.progress().rejectIfOverloaded(completion)) {
             return;
         }
-        if (!service.dependencies().groupTable().hasPosition(key.group(), key.topicId()) && proposedKeys.add(key)) {
+        if (!shared.dependencies().groupTable().hasPosition(key.group(), key.topicId()) && proposedKeys.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
                 replicator.enqueueUrgently(
                         new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
             }
             replicator.onCommit(outcome -> proposedKeys.remove(key));
         }
-        service.runAfterProgressCommitted(completion, committed);
+        shared.progress().runAfterCommit(completion, committed);
     }
 
     /**
@@ -98,13 +99,13 @@ final class StartOffsetResolver {
      *     applies
      */
     OptionalLong earliestStartOffset(GroupQueueKey queue) {
-        ConsumerGroupTable groupTable = service.dependencies().groupTable();
-        QueueMessageSource queues = service.queueMessages();
+        ConsumerGroupTable groupTable = shared.dependencies().groupTable();
+        QueueMessageSource queues = shared.queueMessages();
         long oldest = queues.minOffset(queue.topicId(), queue.queueId());
         PerUserLruCache.Key key = PerUserLruCache.key(queue.group(), Integer.toString(queue.topicId()));
         boolean begun = groupTable.hasPosition(queue.group(), queue.topicId());
         if (!begun) {
-            firstReadMillis.put(key, service.nowMillis());
+            firstReadMillis.put(key, shared.nowMillis());
         }
         // Find out when the consumer group began to read the topic. If this queue's oldest message was stored after
         // that time, the consumer group must not miss it, and starts there.
@@ -113,5 +114,30 @@ final class StartOffsetResolver {
                 && (groupTable.settings(queue.group()).start().isPresent()
                         || (begun && queues.offsetAt(queue.topicId(), queue.queueId(), since) <= oldest));
         return wanted ? OptionalLong.of(oldest) : OptionalLong.empty();
+    }
+
+    /**
+     * Stores a consumer group's start offsets in these topics now, instead of at its first poll. Affects only a
+     * consumer group that starts at the latest message and has no offsets yet. Thread-safe.
+     *
+     * <p>A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time, so its first poll may arrive here
+     * late. Without this call, it would miss the messages that were stored before that poll.
+     */
+    public void storeStartOffsets(String group, Set<String> topics) {
+        if (!shared.deliverySettings().startsAtLatest(group)) {
+            return;
+        }
+        for (String name : topics) {
+            shared.dependencies()
+                    .topics()
+                    .topic(name)
+                    .filter(topic -> !shared.dependencies().groupTable().hasPosition(group, topic.topicId())
+                            && shared.groups().verdict(ConsumerKind.LEASE, group, name) != Verdict.REJECT)
+                    .ifPresent(topic -> {
+                        shared.enableAppendNotifications();
+                        shared.term().executeAsLeader(
+                                () -> shared.term().withSubscription(group, topic, subscription -> {}, () -> {}), () -> {});
+                    });
+        }
     }
 }

@@ -4,7 +4,8 @@
  * response, unless the topic is ordered, but leased messages are returned only after a quorum round that began after
  * the request.
  *
- * <p>{@link ConsumeService} assembles {@link ReceiveAndAckService}, {@link PullService} and {@link OffsetService}. Requests arrive on any
+ * <p>{@link ConsumeService} assembles the handlers {@link ReceiveAndAckService}, {@link PullService} and {@link OffsetService}, which
+ * share a {@link ConsumeContext}, and the operators' commands in {@link ConsumerGroupAdmin}. Requests arrive on any
  * thread and are decided on the event loop. Workers look up and read messages, and complete the requests that return
  * them. {@link BatchLoader} has its own threads, and also serves followers.
  * This package knows no client protocol, connections or forwarding.

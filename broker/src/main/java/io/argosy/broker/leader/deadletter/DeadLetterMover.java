@@ -47,6 +47,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -138,24 +139,21 @@ public final class DeadLetterMover {
     final LeaderSubscriptions term;
     private final Duration retention;
     private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
-    private volatile WriteGate gate = Optional::empty;
+    private final Supplier<WriteGate> gate;
     private int inFlight;
     private long lastLogNanos;
 
-    public DeadLetterMover(LeaseContext leases, LeaderSubscriptions term, Duration retention) {
+    /** @param gate keeps messages from being moved to a dead-letter queue that rejects sends */
+    public DeadLetterMover(LeaseContext leases, LeaderSubscriptions term, Duration retention, Supplier<WriteGate> gate) {
+ this.gate = gate;
         this.leases = leases;
         this.term = term;
         this.retention = retention;
         this.lastLogNanos = leases.loop().nanoTime() - LOG_INTERVAL_NANOS;
     }
 
-    /** Keeps messages from being moved to a dead-letter queue that rejects sends. Thread-safe. */
-    public void setGate(WriteGate sendGate) {
-        gate = sendGate;
-    }
-
     WriteGate gate() {
-        return gate;
+        return gate.get();
     }
 
     public void add(MoveRequest move) {
@@ -290,7 +288,7 @@ public final class DeadLetterMover {
                 return;
             }
             Optional<String> rejection =
-                    move.mode.isRedrive() ? move.guard.problem(topic.get().name()) : gate.rejectionReason(topic.get());
+                    move.mode.isRedrive() ? move.guard.problem(topic.get().name()) : gate().rejectionReason(topic.get());
             if (rejection.isPresent()) {
                 finishOnLoop(move, rejection.get());
                 return;

@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.group;
 
-import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.core.PerUserLruCache;
 import io.argosy.broker.leader.session.ClientRegistry;
 import java.time.Duration;
@@ -25,7 +24,7 @@ import java.util.function.Supplier;
  * <p>The records are stored in a table of bounded size. Each counts against the user whose consumer caused it. Valid on
  * the leader; thread-safe. No lock is held while a record changes, because the change may propose a log entry.
  */
-public final class ConsumeModeTracker {
+final class ConsumeModeTracker {
 
     private record Term(long number, long startNanos) {}
 
@@ -39,7 +38,7 @@ public final class ConsumeModeTracker {
     /** Consumer groups that may be recorded as connected. Polled to clear that mark once their consumers leave. */
     private final Set<String> watchedGroups = new HashSet<>();
 
-    public ConsumeModeTracker(
+    ConsumeModeTracker(
             ConsumerMetadataReplicator replicator, Supplier<List<String>> storedGroups, LongSupplier nanoClock) {
         this.replicator = replicator;
         this.storedGroups = storedGroups;
@@ -55,7 +54,7 @@ public final class ConsumeModeTracker {
         replicator.put(user, broadcastModeMetadataKey(group), broadcasts ? 1 : 0);
     }
 
-    public boolean isKafka(String group) {
+    boolean isKafka(String group) {
         return replicator.get(kafkaMetadataKey(group)) != 0;
     }
 

@@ -1,26 +1,18 @@
 package io.argosy.broker.leader.group;
 
-import static io.argosy.broker.leader.core.PerUserLruCache.keyOfUser;
-import static io.argosy.server.session.ClientKind.PULL_CONSUMER;
 import static java.util.Collections.emptySortedSet;
 
-import io.argosy.broker.api.Caller;
-import io.argosy.broker.leader.core.PerUserLruCache;
-import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
+import io.argosy.broker.leader.group.ConsumerGroupRegistry.RemotingType;
 import io.argosy.broker.leader.session.ClientDescription;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.wire.name.ShellQuoting;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Explains why an operator command, such as an offset reset, would have no effect on consumers that track their own
@@ -29,104 +21,18 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class NoEffectCommandExplainer {
 
-    private static final int CLIENTS_MAX = 50_000;
-
     private static final int LISTED_CLIENTS_MAX = 3;
 
-    /**
-     * The type of a consumer that uses RocketMQ's remoting protocol. Only a push consumer picks up an operator's offset
-     * reset without being restarted.
-     */
-    private enum Kind {
-        PUSH,
-        PULL,
-        BROADCAST
-    }
-
-    /**
-     * The type (push, pull or broadcast) that a RocketMQ remoting consumer declared when it joined its consumer group.
-     *
-     * @param sequence a number that increases with each join. If several users have joined with the same group and
-     *     client ID, the latest join determines the type.
-     */
-    private record ConsumerKindRecord(Kind kind, long sequence) {}
-
+    private final ConsumerGroupRegistry groups;
     private final ClientRegistry clients;
-    private final RemotingGroupRegistry remotingGroups;
     private final ConsumerGroupTable groupTable;
-    private final ConsumeModeTracker consumeModes;
-
-    /** The type (push, pull or broadcast) of each remoting consumer, by user, consumer group and client ID. */
-    private final PerUserLruCache<ConsumerKindRecord> consumerKinds = new PerUserLruCache<>(CLIENTS_MAX);
-
-    private final AtomicLong admissionCounter = new AtomicLong();
+    
 
     public NoEffectCommandExplainer(
-            ClientRegistry clients,
-            RemotingGroupRegistry remotingGroups,
-            ConsumerGroupTable groupTable,
-            ConsumeModeTracker consumeModes) {
+            ConsumerGroupRegistry groups, ClientRegistry clients, ConsumerGroupTable groupTable) {
+        this.groups = groups;
         this.clients = clients;
-        this.remotingGroups = remotingGroups;
         this.groupTable = groupTable;
-        this.consumeModes = consumeModes;
-    }
-
-    public void onRemotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
-        String user = caller.identity().user();
-        Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
-        consumerKinds.put(
-                keyOfUser(user, group, caller.clientId()),
-                new ConsumerKindRecord(kind, admissionCounter.incrementAndGet()));
-        consumeModes.setBroadcastMode(user, group, kind == Kind.BROADCAST);
-        consumeModes.onConnected(user, group);
-    }
-
-    public void onUsedOnlyByKafkaConsumers(String user, String group) {
-        consumeModes.setKafka(user, group, true);
-        consumeModes.setBroadcastMode(user, group, false);
-    }
-
-    /** Returns whether the consumer group has Kafka members, or was last used by Kafka consumers. */
-    public boolean usesKafkaConsumers(String group) {
-        return consumeModes.isKafka(group) || clients.hasKafkaMembers(group);
-    }
-
-    /** Returns whether the replicated state suggests that the previous leader had RocketMQ or Argosy consumers. */
-    public boolean mayHaveNonKafkaConsumers(String group) {
-        return (!groupTable.topicIdsReadWithLeases(group).isEmpty()
-                        || consumeModes.reconnectTimeLeft(group).isPresent())
-                && !consumeModes.isKafka(group);
-    }
-
-    /** Replicates which consumer groups broadcast or have consumers, based on the clients connected now. */
-    public void replicateConsumeModes() {
-        Set<String> remotingGroups = this.remotingGroups.names();
-        Map<String, String> byOffset =
-                new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER && !library.isKafka()));
-        remotingGroups.forEach(group -> this.remotingGroups.user(group).ifPresent(user -> byOffset.put(group, user)));
-        consumeModes.replaceConnectedGroups(byOffset);
-        clients.usersByGroup((type, library) -> !library.isKafka())
-                .forEach((group, user) -> consumeModes.setKafka(user, group, false));
-        clients.usersByGroup((type, library) -> type != PULL_CONSUMER || library.isArgosy())
-                .forEach((group, user) -> {
-                    if (!remotingGroups.contains(group)) {
-                        consumeModes.setBroadcastMode(user, group, false);
-                    }
-                });
-    }
-
-    /**
-     * Returns whether the consumer group's most recent consumer used broadcast mode. Broadcast consumers keep their
-     * offsets locally, so this flag may be all that the broker stores about the group.
-     */
-    public boolean isRecordedAsBroadcast(String group) {
-        return consumeModes.isBroadcast(group);
-    }
-
-    /** Discards the consumer group's records, because a new group of that name may have other consumer types. */
-    public void onGroupDeleted(String group) {
-        consumeModes.removeGroup(group);
     }
 
     /**
@@ -140,8 +46,7 @@ public final class NoEffectCommandExplainer {
 
     /** Returns a "try again later" message if consumers may still be reconnecting after a leader change. */
     public Optional<String> explainConsumersStillReconnecting(String group) {
-        return consumeModes
-                .reconnectTimeLeft(group)
+        return groups.reconnectTimeLeft(group)
                 .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
                         + " may still be reconnecting: run this command again in " + (left.toSeconds() + 1)
                         + " seconds");
@@ -176,10 +81,10 @@ public final class NoEffectCommandExplainer {
         if (isBroadcast(group, connected)) {
             return Optional.of(explainLocalBroadcastOffsets(group));
         }
-        if (connected.isEmpty() && !commitsOffsets(group, topic, queueId) && !consumeModes.isKafka(group)) {
+        if (connected.isEmpty() && !commitsOffsets(group, topic, queueId) && !groups.isRecordedAsKafka(group)) {
             return explainConsumersStillReconnecting(group);
         }
-        String kind = usesKafkaConsumers(group) ? "Kafka" : "pull or RocketMQ remoting";
+        String kind = groups.usesKafkaConsumers(group) ? "Kafka" : "pull or RocketMQ remoting";
         return Optional.of("consumer group " + group + " has " + kind + " consumers"
                 + (connected.isEmpty() ? " or has not read this queue since an offset reset" : "")
                 + ", so it could still receive the message. To skip it and all earlier messages of its queue, run "
@@ -189,10 +94,10 @@ public final class NoEffectCommandExplainer {
 
     /** Returns why the consumers would ignore a start position set with {@code --from}, if they would. */
     public Optional<String> explainIneffectiveStartPosition(String group) {
-        if (usesKafkaConsumers(group)) {
+        if (groups.usesKafkaConsumers(group)) {
             return Optional.of(explainIgnoredByKafka(group, "--from: set auto.offset.reset in the application"));
         }
-        return consumeModes.isBroadcast(group)
+        return groups.isRecordedAsBroadcast(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
                         + " setConsumeFromWhere() in the application" + staleBroadcastModeHint(group))
                 : Optional.empty();
@@ -200,7 +105,7 @@ public final class NoEffectCommandExplainer {
 
     /** Returns why a pause would not stop the consumers, if so. A Kafka fetch request names no consumer group. */
     public Optional<String> explainIneffectivePause(String group) {
-        return usesKafkaConsumers(group)
+        return groups.usesKafkaConsumers(group)
                 ? Optional.of(explainIgnoredByKafka(group, "a pause: stop them, or call pause() in the application"))
                 : Optional.empty();
     }
@@ -233,21 +138,14 @@ public final class NoEffectCommandExplainer {
 
     private boolean isBroadcast(String group, Set<String> connected) {
         return connected.isEmpty()
-                ? consumeModes.isBroadcast(group)
-                : connected.stream().anyMatch(client -> kind(group, client) == Kind.BROADCAST);
+                ? groups.isRecordedAsBroadcast(group)
+                : connected.stream().anyMatch(client -> groups.remotingType(group, client) == RemotingType.BROADCAST);
     }
 
     private boolean isPullConsumer(ClientDescription client) {
         return client.library().isArgosy()
                 || client.library().isKafka()
-                || kind(client.group(), client.clientId()) == Kind.PULL;
-    }
-
-    private Kind kind(String group, String clientId) {
-        return consumerKinds.getOfAllUsers(PerUserLruCache.key(group, clientId).digest()).stream()
-                .max(Comparator.comparingLong(ConsumerKindRecord::sequence))
-                .map(ConsumerKindRecord::kind)
-                .orElse(Kind.PUSH);
+                || groups.remotingType(client.group(), client.clientId()) == RemotingType.PULL;
     }
 
     /** Returns whether the consumer group commits offsets in this queue instead of acknowledging messages. */

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.metadata;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.state.command.TopicType;

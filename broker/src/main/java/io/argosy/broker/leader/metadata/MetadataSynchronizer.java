@@ -1,8 +1,9 @@
 package io.argosy.broker.leader.metadata;
 
+import io.argosy.broker.leader.cluster.MetadataLeader;
+import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.ReplicaId;
 import java.time.Duration;

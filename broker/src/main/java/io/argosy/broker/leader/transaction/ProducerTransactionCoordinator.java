@@ -9,9 +9,10 @@ import io.argosy.broker.api.GroupCoordinatorApi.Membership;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.api.ProducerTransactionApi;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.consume.ConsumeService;
+import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.group.kafka.GroupCoordinator;
 import io.argosy.broker.leader.group.kafka.GroupOffsets;
@@ -24,6 +25,7 @@ import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.broker.state.transaction.TransactionCommand.Claim;
 import io.argosy.broker.state.transaction.TransactionOutcome;
 import io.argosy.wire.access.AccessPermission.Action;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +46,10 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     private static final long ABORT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final GroupCoordinator groups;
-    private final ConsumeService.Dependencies dependencies;
+    private final CommandProposer proposer;
+    private final LeadershipView leadership;
+    private final TopicAccessChecker topicAccess;
+    private final InstantSource clock;
     private final ProducerTransactionTable table;
     private final FeatureLevel features;
     private final LongSupplier randomLongs;
@@ -55,12 +60,18 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
 
     public ProducerTransactionCoordinator(
             GroupCoordinator groups,
-            ConsumeService.Dependencies dependencies,
+            CommandProposer proposer,
+ LeadershipView leadership,
+ TopicAccessChecker topicAccess,
+ InstantSource clock,
             ProducerTransactionTable table,
             FeatureLevel features,
             LongSupplier randomLongs) {
         this.groups = groups;
-        this.dependencies = dependencies;
+        this.proposer = proposer;
+ this.leadership = leadership;
+ this.topicAccess = topicAccess;
+ this.clock = clock;
         this.table = table;
         this.features = features;
         this.randomLongs = randomLongs;
@@ -87,13 +98,13 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
                 caller,
                 claim,
                 completion,
-                () -> completion.complete(groups.transactionErrors(caller, Use.WRITE, queues)));
+                () -> completion.complete(groups.offsets().transactionErrors(caller, Use.WRITE, queues)));
     }
 
     @Override
     public void begin(Caller caller, Claim claim, Optional<String> group, Completion<TransactionOutcome> completion) {
         serve(caller, claim, completion, () -> {
-            group.ifPresent(name -> groups.authorize(caller, Action.SUBSCRIBE, name));
+            group.ifPresent(name -> groups.offsets().authorize(caller, Action.SUBSCRIBE, name));
             // A deposed leader can be wrong here, but the applier checks every later batch and step again.
             if (table.isOpen(claim)) {
                 completion.complete(
@@ -140,12 +151,12 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     /** The result is {@code DONE} only if the transaction with this begin index was still open. */
     private void forceAbort(String transactionalId, long beginIndex, Consumer<Outcome<TransactionOutcome>> listener) {
         var command = TransactionCommand.forceAbort(nowMillis(), transactionalId, beginIndex, newProducerId());
-        dependencies.proposer().propose(command, TransactionOutcome.class, listener);
+        proposer.propose(command, TransactionOutcome.class, listener);
     }
 
     /** Aborts the transactions that have timed out. A timeout starts with the first call in a term that sees its transaction. */
     public synchronized void abortExpired(long nowNanos) {
-        LeadershipView.View view = dependencies.leadership().view();
+        LeadershipView.View view = leadership.view();
         if (!view.isLeader() || view.term() != deadlinesTerm) {
             deadlineNanosByBeginIndex.clear();
             deadlinesTerm = view.term();
@@ -173,7 +184,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     }
 
     private void serve(Caller caller, Claim claim, PendingRequest request, Runnable action) {
-        if (!dependencies.leadership().view().isLeader() || !groups.isCoordinatingBrokerGroup()) {
+        if (!leadership.view().isLeader() || !groups.isCoordinatingBrokerGroup()) {
             request.notLeader();
             return;
         }
@@ -181,7 +192,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
             disabledReason().ifPresent(reason -> {
                 throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
             });
-            dependencies.topicAccess().authorizeTransactionalId(caller, claim.transactionalId());
+            topicAccess.authorizeTransactionalId(caller, claim.transactionalId());
             action.run();
         } catch (BrokerError error) {
             request.reject(error);
@@ -190,15 +201,14 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
 
     /** Offsets are charged separately, like those of an ordinary commit. */
     private void propose(Caller caller, TransactionCommand command, Consumer<Outcome<TransactionOutcome>> listener) {
-        dependencies
-                .topicAccess()
+        topicAccess
                 .logWrites()
                 .chargeTransactionStep(caller.identity().user(), command.transactionalId());
-        dependencies.proposer().propose(command, TransactionOutcome.class, listener);
+        proposer.propose(command, TransactionOutcome.class, listener);
     }
 
     private long nowMillis() {
-        return dependencies.clock().millis();
+        return clock.millis();
     }
 
     private long newProducerId() {

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.access.ClientAuthorizer;
-import io.argosy.broker.leader.metadata.MetadataLeader;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeReplicaRequest;

@@ -12,7 +12,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
-import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
+import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.StoreGeneration;

@@ -127,7 +127,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
             // before the log records the consumer group. Wait until the writes in flight are applied.
             dependencies
-                    .consumeService()
+                    .consumeService().admin()
                     .runAfterProgressApplied(
                             Context.current().wrap(() -> describeGroupAfterProgressApplied(request, call)));
         }
@@ -159,12 +159,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())
                 .addAllConflicts(remoting.conflicts(request.getName()))
-                .setUsesKafka(dependencies.leader().noEffectExplainer().usesKafkaConsumers(request.getName()))
-                .setHasNonKafkaConsumers(!dependencies
-                        .leader()
-                        .clients()
-                        .subscriptionsOfNonKafkaClients(request.getName())
-                        .isEmpty())
+                .setUsesKafka(dependencies.leader().consumerGroups().usesKafkaConsumers(request.getName()))
+                .setHasNonKafkaConsumers(dependencies.leader().consumerGroups().hasNonKafkaConsumers(request.getName()))
                 .setCanComeBack(call.allReplicasSupportUndo());
         mode.ifPresent(response::setRemotingMode);
         response.addAllExpired(
@@ -175,7 +171,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .ifPresent(response::setPendingRetries);
         MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
-                        dependencies.consumeService().queueMessages(), this::topicName, redaction)
+                        dependencies.consumeService().inspector().queueMessages(), this::topicName, redaction)
                 .describe(groupTable().failingMessages(request.getName(), FAILING_MESSAGES_PER_QUEUE_MAX));
         response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
@@ -212,7 +208,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             }
         }
         var assignments = dependencies.leader().queueAssignments(request.getName());
-        dependencies.consumeService().listOfflineFilters(request.getName(), absent -> {
+        dependencies.consumeService().inspector().listOfflineFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
                         .setTopic(filter.topic())
@@ -276,7 +272,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         }
         assignments.forEach(assignment -> names.add(assignment.topic()));
         List<String> warnings = new ArrayList<>();
-        boolean kafka = dependencies.leader().noEffectExplainer().usesKafkaConsumers(group.name());
+        boolean kafka = dependencies.leader().consumerGroups().usesKafkaConsumers(group.name());
         ConsumerGroupSettings settings = groupTable().settings(group.name());
         if (kafka
                 && settings.pause()
@@ -351,7 +347,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     void deleteGroup(DeleteGroupRequest request, AdminCall<DeleteGroupResponse> call) {
         String name = request.getName();
         boolean stored = groupTable().group(name).isPresent();
-        if (!stored && !dependencies.leader().noEffectExplainer().isRecordedAsBroadcast(name)) {
+        if (!stored && !dependencies.leader().consumerGroups().isRecordedAsBroadcast(name)) {
             call.end(noSuchGroup(name));
             return;
         }
@@ -360,14 +356,14 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             return;
         }
         dependencies.leader().remotingGroups().discardCommits(name, anyTopic -> true);
-        dependencies.leader().noEffectExplainer().onGroupDeleted(name);
+        dependencies.leader().consumerGroups().onGroupDeleted(name);
         if (!stored) {
             // A consumer group in broadcast mode has no stored offsets to keep for a later restore.
             call.end(AdminResponses.OK);
             return;
         }
         long untilMillis = call.restorableUntil(request.getForGood(), clock.millis());
-        dependencies.consumeService().deleteGroup(name, untilMillis, outcome -> {
+        dependencies.consumeService().admin().deleteGroup(name, untilMillis, outcome -> {
             if (outcome.isDone()) {
                 dependencies.quotas().release(Resource.GROUP, name);
             }
@@ -407,7 +403,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     private void deleteOffsets(String group, String topic, IntPredicate queueIds, AdminCall<ForgetTopicResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
         dependencies
-                .consumeService()
+                .consumeService().admin()
                 .runAfterProgressApplied(() -> deleteOffsetsAfterProgressApplied(group, topic, queueIds, call));
     }
 
@@ -445,12 +441,12 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             List<GroupQueueKey> selected = queues.stream()
                     .filter(queue -> queueIds.test(queue.queueId()))
                     .toList();
-            dependencies.consumeService().deleteKafkaOffsets(group, topicId.get(), selected, respond);
+            dependencies.consumeService().admin().deleteKafkaOffsets(group, topicId.get(), selected, respond);
             return;
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
         dependencies.leader().remotingGroups().discardCommits(group, id -> id == topicId.get());
-        dependencies.consumeService().deleteOffsets(group, topicId.get(), respond);
+        dependencies.consumeService().admin().deleteOffsets(group, topicId.get(), respond);
     }
 
     private boolean hasOffset(GroupQueueKey queue) {

@@ -45,7 +45,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
     private void listLocally(
             ListDeadLettersRequest request, MessageFilter filter, AdminCall<ListDeadLettersResponse> call) {
         dependencies
-                .consumeService()
+                .consumeService().deadLetters()
                 .listDeadLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
                     if (!page.servedByLeader()) {
                         call.rejectNoLeader();
@@ -128,7 +128,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
         };
         if (request.getLettersCount() == 0) {
             int max = request.getMax() == 0 ? BATCH_MAX : Math.min(request.getMax(), BATCH_MAX);
-            dependencies.consumeService().redrive(request.getGroup(), filter, max, options, callback);
+            dependencies.consumeService().deadLetters().redrive(request.getGroup(), filter, max, options, callback);
             return;
         }
         List<DeadLetterRef> deadLetters = request.getLettersList().stream()
@@ -140,7 +140,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                         deadLetter.getOriginOffset(),
                         deadLetter.getMessageGroup()))
                 .toList();
-        dependencies.consumeService().redrive(request.getGroup(), deadLetters, options, callback);
+        dependencies.consumeService().deadLetters().redrive(request.getGroup(), deadLetters, options, callback);
     }
 
     /** Rejects the request and returns empty if the consumer group's name or the filter is invalid. */
@@ -178,7 +178,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
             return;
         }
         dependencies
-                .consumeService()
+                .consumeService().deadLetters()
                 .deadLetter(
                         request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), moved -> {
                             switch (moved.outcome()) {

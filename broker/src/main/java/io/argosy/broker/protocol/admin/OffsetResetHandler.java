@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.topic.TopicView;
@@ -23,7 +23,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        dependencies.consumeService().runAfterProgressApplied(() -> seekAfterProgressApplied(request, call));
+        dependencies.consumeService().admin().runAfterProgressApplied(() -> seekAfterProgressApplied(request, call));
     }
 
     private void seekAfterProgressApplied(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.leader.metadata.MetadataLeader;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AutoCreateTopicsRequest;

@@ -115,7 +115,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
     private GroupTopicFigures.Builder groupTopicStats(
             String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
         Optional<BackoffStatus> waiting =
-                dependencies.consumeService().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
+                dependencies.consumeService().inspector().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
         return GroupTopicFigures.newBuilder()
                 .setTopic(topic.name())
                 .setLag(progress.lag())
@@ -132,7 +132,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .setFailing(dependencies.state().consumerGroups().countFailingMessages(group, topic.topicId()))
                 .setAbsentFilters(
                         progress.lag() > progress.inFlight()
-                                ? dependencies.consumeService().countOfflineFilters(group, topic)
+                                ? dependencies.consumeService().inspector().countOfflineFilters(group, topic)
                                 : 0);
     }
 

@@ -228,7 +228,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                 return;
             }
             dependencies
-                    .consumeService()
+                    .consumeService().admin()
                     .undeleteGroup(
                             request.getId(),
                             name,

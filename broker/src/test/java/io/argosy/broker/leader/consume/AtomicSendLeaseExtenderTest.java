@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.publish.AtomicAckClaimer.Claim;
 import io.argosy.broker.state.command.ConditionalEnqueue;
@@ -98,7 +98,7 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
         Claim.ClaimedLeases held = claimInputMessage(receive(false).messages().get(0));
         assertThat(storeOutputMessage(held, "a")).isEqualTo(Outcome.DONE);
         List<CommandProposer.Outcome<?>> responses = new ArrayList<>();
-        consumeService.seek("g", 1, ResetMode.SEEK, Map.of(1, 0L), responses::add);
+        consumeService.admin().seek("g", 1, ResetMode.SEEK, Map.of(1, 0L), responses::add);
         loop.runUntilIdle();
         assertThat(responses).singleElement().isInstanceOf(CommandProposer.Outcome.Done.class);
         assertThat(receive(false).messages()).hasSize(1);

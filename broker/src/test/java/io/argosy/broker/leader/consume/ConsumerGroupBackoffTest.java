@@ -123,7 +123,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     }
 
     private Optional<FailingConsumerBackoff.BackoffStatus> backoff() {
-        return consumeService.backoff("g", 1);
+        return consumeService.inspector().backoff("g", 1);
     }
 
     private void setPolicyWhenAllMessagesFail(AllFailPolicy what) {
@@ -395,7 +395,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         runConsumersFor(100);
         consumers.clear();
 
-        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
+        consumeService.admin().seek("g", 1, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
         advanceTime(10);
 
         assertThat(receive(true).messages()).hasSize(1);

@@ -15,12 +15,16 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.group.remoting.RemotingGroupCoordinator;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.LeaderMemoryAssertions;
 import io.argosy.broker.leader.leases.ManualLoop;
 import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
@@ -69,6 +73,10 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
 
+    WriteGate deadLetterGate = Optional::empty;
+    final ManualTimers timers = new ManualTimers();
+    ClientRegistry clients;
+    RemotingGroupCoordinator remoting;
     ConsumeService consumeService = consumeService();
 
     @AfterEach
@@ -80,13 +88,15 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     ConsumeService consumeService() {
-        ConsumeService made = new ConsumeService(
+        var topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
+ clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
+ remoting = new RemotingGroupCoordinator(topicAccess, leadershipOf(leader), timers);
+ ConsumeService made = new ConsumeService(
                 new ConsumeService.Dependencies(
                         leader.raft,
                         leader.proposer,
                         leadershipOf(leader),
-                        leader.topics,
-                        new TopicAccessChecker(leader.topics, ALLOW_ALL),
+                        leader.topics, topicAccess,
                         leader.groupTable,
                         this,
                         "127.0.0.1",
@@ -102,7 +112,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         },
                         java.time.Duration.ofDays(3),
                         loop),
-                ConsumeConfig.DEFAULT,
+                new ConsumeService.Collaborators(leader.state, clients, remoting.registry(), () -> deadLetterGate, topic -> List.of(), Optional::empty), ConsumeConfig.DEFAULT,
                 QueueMessageSource.of(
                         leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.queues())),
                 loop);

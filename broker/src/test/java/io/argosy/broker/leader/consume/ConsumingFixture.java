@@ -26,6 +26,7 @@ import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.DeletionCounts;
@@ -176,14 +177,12 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         feature -> switch (feature) {
                             case DELIVERY_ATTEMPTS, CONSUMER_BACKOFF -> deliveryAttemptsLimited;
                             case ACK_TIMEOUT -> ackTimeoutsEnabled;
-                            case RETAINED_FILTERS -> false;
+                            case RETAINED_FILTERS, CONSUMER_RECORDS -> false;
                             default -> true;
                         },
                         java.time.Duration.ofDays(3),
                         loop),
-                config,
-                this,
-                loop);
+                TestCollaborators.of(ReplicatedState.of(new InMemoryStateStore())), config, this, loop);
     }
 
     /** Another process takes over with what is in the store. */
@@ -299,7 +298,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     /** As the leader sees it. */
     SubscriptionDispatcher dispatcher(String group) {
-        return consumeService.term().subscriptions().stream()
+        return consumeService.progress().subscriptions().subscriptions().stream()
                 .filter(subscription -> subscription.key.group().equals(group))
                 .findFirst()
                 .orElseThrow()

@@ -192,7 +192,7 @@ class ConsumingOnTheStateMachineTest {
                             feature -> true,
                             Duration.ofDays(3),
                             InstantSource.system()),
-                    ConsumeConfig.DEFAULT,
+                    TestCollaborators.of(state), ConsumeConfig.DEFAULT,
                     state.queues(),
                     new QueueReader(new MessageLog(raft::log), state.topics(), state.queues()),
                     new ConsumeLoopThread("consume", System::nanoTime, failures::add));

@@ -79,7 +79,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void messageWaitsWhileItsDeadLetterQueueRejectsSends() {
-        consumeService.setDeadLetterWriteGate(new WriteGate() {
+        deadLetterGate = new WriteGate() {
             @Override
             public Optional<String> rejectionReason() {
                 return Optional.empty();
@@ -89,11 +89,11 @@ class DeadLettersTest extends ConsumerGroupFixture {
             public Optional<String> rejectionReason(TopicView topic) {
                 return Optional.of("the topic is at its share");
             }
-        });
+        };
         createDeadLetters(1);
         assertThat(deadLetters()).isEmpty();
 
-        consumeService.setDeadLetterWriteGate(Optional::empty);
+        deadLetterGate = Optional::empty;
         advanceTime(6);
 
         assertThat(deadLetters()).hasSize(1);
@@ -461,7 +461,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     private List<DeadLetterRef> listDeadLetters(MessageFilter filter, long from) {
         List<DeadLetterOperations.DeadLetterPage> pages = new ArrayList<>();
-        consumeService.listDeadLetters("g", filter, 0, from, pages::add);
+        consumeService.deadLetters().listDeadLetters("g", filter, 0, from, pages::add);
         loop.runUntilIdle();
         return pages.get(0).deadLetters();
     }
@@ -473,7 +473,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         deadLetters.sort(java.util.Comparator.comparing(DeadLetterRef::originOffset));
         List<RedriveResult> responses = new ArrayList<>();
 
-        consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
+        consumeService.deadLetters().redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
         loop.runUntilIdle();
 
         assertThat(responses).containsExactly(new RedriveResult(true, 20, ""));
@@ -509,9 +509,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
         DeadLetterOperations.RedriveGuard nacking =
                 topic -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
 
-        consumeService.redrive("g", deadLetters, new RedriveOptions(false, nacking), responses::add);
+        consumeService.deadLetters().redrive("g", deadLetters, new RedriveOptions(false, nacking), responses::add);
         loop.runUntilIdle();
-        consumeService.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, nacking), responses::add);
+        consumeService.deadLetters().redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, nacking), responses::add);
         loop.runUntilIdle();
 
         assertThat(responses).hasSize(2).containsOnly(new RedriveResult(true, 0, "no right to orders"));
@@ -525,7 +525,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         leader.commit(new DeleteTopic(1, "orders"));
         List<RedriveResult> responses = new ArrayList<>();
 
-        consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
+        consumeService.deadLetters().redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
         loop.runUntilIdle();
 
         assertThat(responses).singleElement().satisfies(response -> {
@@ -549,7 +549,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     private DeadLetterOperations.MoveResult moveToDlq(int queueId, long offset) {
         List<DeadLetterOperations.MoveResult> responses = new ArrayList<>();
-        consumeService.deadLetter("g", "orders", queueId, offset, responses::add);
+        consumeService.deadLetters().deadLetter("g", "orders", queueId, offset, responses::add);
         loop.runUntilIdle();
         assertThat(responses).hasSize(1);
         return responses.get(0);
@@ -605,7 +605,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     private List<RedriveResult> redrive(MessageFilter filter, int max) {
         List<RedriveResult> responses = new ArrayList<>();
-        consumeService.redrive("g", filter, max, TO_ALL_GROUPS, responses::add);
+        consumeService.deadLetters().redrive("g", filter, max, TO_ALL_GROUPS, responses::add);
         loop.runUntilIdle();
         advanceTime(3);
         return responses;

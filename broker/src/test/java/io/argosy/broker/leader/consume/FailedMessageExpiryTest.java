@@ -44,7 +44,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 LogCapacity.fixed(LOG_BYTES_MAX),
                 10 * FILLER_BYTES,
                 group -> false,
-                consumeService::deadLetterExpiringMessages,
+                consumeService.deadLetters()::deadLetterExpiringMessages,
                 loop);
     }
 
@@ -157,7 +157,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
         assertThat(minOffset()).isEqualTo(10);
         assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consumeService.term().subscriptions()).as("forgotten again").isEmpty();
+        assertThat(consumeService.progress().subscriptions().subscriptions()).as("forgotten again").isEmpty();
     }
 
     @Test
@@ -178,7 +178,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
         assertThat(minOffset()).isEqualTo(10);
         assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consumeService.term().subscriptions()).as("forgotten again").isEmpty();
+        assertThat(consumeService.progress().subscriptions().subscriptions()).as("forgotten again").isEmpty();
     }
 
     @Test

@@ -16,9 +16,7 @@ import io.argosy.broker.api.GroupCoordinatorApi.SyncRequest;
 import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.group.kafka.GroupCoordinator;
-import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -44,9 +42,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
     static final String WAITING = "waiting";
     static final String NOT_LEADER = "not leader";
 
-    ClientRegistry clients;
     GroupCoordinator coordinator;
-    boolean mayHaveOtherConsumers;
 
     GroupCoordinatorFixture() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
@@ -56,16 +52,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
 
     private void startCoordinator() {
         leader.raft.becomeLeaderInTerm(term);
-        clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
-        coordinator = new GroupCoordinator(
-                new ProgressLog(consumeService),
-                leader.features,
-                leader.state.restores().points(),
-                leader.state.transactions(),
-                clients,
-                (user, group) -> {},
-                group -> mayHaveOtherConsumers);
-        consumeService.setKafkaGroups(coordinator);
+        coordinator = consumeService.kafka();
         leader.groupTable.setReadByKafka((group, topicId) -> true);
         leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();

@@ -50,13 +50,13 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
     private final Client b = new Client("b");
 
     private void seek(long offset) {
-        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, offset), outcome -> {});
+        consumeService.admin().seek("g", 1, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(1, offset), outcome -> {});
         loop.runUntilIdle();
     }
 
     private boolean deleteGroup() {
         List<Outcome<?>> outcomes = new ArrayList<>();
-        consumeService.deleteGroup("g", Long.MAX_VALUE, outcomes::add);
+        consumeService.admin().deleteGroup("g", Long.MAX_VALUE, outcomes::add);
         loop.runUntilIdle();
         return outcomes.get(0).isDone();
     }
@@ -67,6 +67,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
 
     @Test
     void validQueuesOfACommitShareOneEntry() {
+        a.commit(1); // The first commit also records that the consumer group uses Kafka.
         int entries = leader.raft.entries().size();
         var valid = Map.of(new QueueName("orders", 0), at(0), QUEUE, new CommittedOffset(4, "größe"));
         var all = new HashMap<>(valid);
@@ -242,7 +243,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         assertThat(a.commit(6).outcome).isEqualTo(STALE_GENERATION);
         assertThat(committed()).isEmpty();
         assertThat(new LeaderFixture(store).groupTable.generation("g")).isEqualTo(GroupGeneration.NONE);
-        consumeService.undeleteGroup(1, "g", UndoWindow.Action.BACK, outcome -> {});
+        consumeService.admin().undeleteGroup(1, "g", UndoWindow.Action.BACK, outcome -> {});
         loop.runUntilIdle();
         assertThat(committed()).contains(new CommittedOffset(5, "m"));
     }
@@ -313,7 +314,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         a.leave();
         if (pulls) {
             consumeService
-                    .startOffsetResolver()
+                    .startOffsets()
                     .commitIfStartingAtLatest("g", leader.topics.topic(1).orElseThrow(), new Reply<>(), () -> {});
         } else {
             receive(false);

@@ -170,7 +170,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     private List<OfflineFilterBacklog> listOfflineFilterBacklogs() {
         List<OfflineFilterBacklog> absent = new ArrayList<>();
-        consumeService.listOfflineFilters("g", absent::addAll);
+        consumeService.inspector().listOfflineFilters("g", absent::addAll);
         loop.runUntilIdle();
         return absent;
     }
@@ -183,17 +183,17 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("b1", "b", "");
         acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
-        assertThat(consumeService.countOfflineFilters("g", orders)).isZero();
+        assertThat(consumeService.inspector().countOfflineFilters("g", orders)).isZero();
 
         clientGoneListeners.forEach(listener -> listener.accept("cb"));
         filters = tagFilters("a");
         send("b2", "b", "");
         receive("ca", "a");
         advanceTime(4);
-        assertThat(consumeService.countOfflineFilters("g", orders)).isEqualTo(1);
+        assertThat(consumeService.inspector().countOfflineFilters("g", orders)).isEqualTo(1);
 
         filters = Optional.empty();
-        assertThat(consumeService.countOfflineFilters("g", orders)).isZero();
+        assertThat(consumeService.inspector().countOfflineFilters("g", orders)).isZero();
         assertThat(listOfflineFilterBacklogs()).isEmpty();
     }
 

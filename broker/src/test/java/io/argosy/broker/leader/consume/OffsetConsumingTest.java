@@ -10,7 +10,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
@@ -249,7 +249,7 @@ class OffsetConsumingTest {
     void groupStartingAtLatestGetsAllMessagesOfATopicCreatedLater() {
         setStartPosition(StartPosition.LATEST);
         leader.deleteTopic();
-        leader.consumeService.onSubscribed("g", "topic");
+        leader.consumeService.startOffsets().onSubscribed("g", "topic");
         leader.createTopic();
         leader.publish(0, 1);
 
@@ -262,7 +262,7 @@ class OffsetConsumingTest {
         leader.publish(0, 4);
         setStartPosition(StartPosition.EARLIEST);
 
-        leader.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
+        leader.consumeService.admin().seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
         leader.loop.runUntilIdle();
 
         assertThat(committedOffset(protocol, 0)).hasValue(3);
@@ -272,7 +272,7 @@ class OffsetConsumingTest {
     @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
     void commitsReduceLagAfterAnOffsetResetOfAnUnusedGroup(Protocol protocol, ResetMode move) {
         leader.publish(0, 4);
-        leader.consumeService.seek("g", TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
+        leader.consumeService.admin().seek("g", TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
         leader.loop.runUntilIdle();
         assertThat(lag()).isEqualTo(3);
 
@@ -341,7 +341,7 @@ class OffsetConsumingTest {
     }
 
     private void resetOffsetTo(ResetMode move, long offset) {
-        leader.consumeService.seek(
+        leader.consumeService.admin().seek(
                 "g",
                 TOPIC_ID,
                 move,

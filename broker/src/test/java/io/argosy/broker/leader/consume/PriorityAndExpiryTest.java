@@ -178,7 +178,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
         assertThat(probe.hasResponse()).isFalse();
         advanceTime(5);
         assertThat(counts()).isEqualTo(new ExpiredCounts(8, 0));
-        assertThat(consumeService.backoff("g", 1)).isPresent();
+        assertThat(consumeService.inspector().backoff("g", 1)).isPresent();
 
         store(2, "p", 5, NO_TTL);
         store(0, "a", 1, NO_TTL);
@@ -264,7 +264,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {false, true})
     void expiredMessageBlocksItsMessageGroupOnlyWhileItIsInFlight(boolean nackedBeforeExpiry) {
         createTopic(TopicType.FIFO);
-        consumeService.setDeadLetterWriteGate(() -> Optional.of("the log is full"));
+        deadLetterGate = () -> Optional.of("the log is full");
         store(0, "x", 1, 2);
         store(0, "a", 1, NO_TTL);
         Message held = receive(true).messages().get(0);
@@ -282,7 +282,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {false, true})
     void movesWaitInBoundedMemoryWhileTheLogIsFull(boolean thenDiscard) {
         createTopic(TopicType.NORMAL);
-        consumeService.setDeadLetterWriteGate(() -> Optional.of("the log is full"));
+        deadLetterGate = () -> Optional.of("the log is full");
         store(0, "x", 2500, 1);
         store(1, "a", 1, NO_TTL);
         advanceTime(1);
@@ -295,8 +295,9 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
 
         if (thenDiscard) {
             setDiscard(true);
-        } else {
-            failOver();
+ } else {
+ deadLetterGate = Optional::empty;
+ failOver();
             receive(true);
         }
         advanceTime(2);
@@ -335,7 +336,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
                         .messages()))
                 .isEqualTo("x");
 
-        consumeService.redrive("g", MessageFilter.ALL, 10, new RedriveOptions(false, RedriveGuard.NONE), result -> {});
+        consumeService.deadLetters().redrive("g", MessageFilter.ALL, 10, new RedriveOptions(false, RedriveGuard.NONE), result -> {});
         advanceTime(5);
 
         List<Message> received = receive(true).messages();

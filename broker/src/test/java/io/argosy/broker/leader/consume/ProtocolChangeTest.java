@@ -32,7 +32,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     private final Client kafka = new Client("a");
 
     private void seek(int topicId, int queueId) {
-        consumeService.seek("g", topicId, ConsumeService.ResetMode.SEEK, Map.of(queueId, 0L), outcome -> {});
+        consumeService.admin().seek("g", topicId, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(queueId, 0L), outcome -> {});
         loop.runUntilIdle();
     }
 
@@ -81,7 +81,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     @EnumSource(names = {"EARLIEST", "LATEST"})
     void firstGrpcConsumerStartsAtTheResetOfOneQueue(StartPosition start) {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(start)));
-        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 7L), outcome -> {});
+        consumeService.admin().seek("g", 1, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(1, 7L), outcome -> {});
         loop.runUntilIdle();
 
         assertThat(receive(false).messages()).hasSize(3);
@@ -93,7 +93,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         stabilize(kafka);
         kafka.leave();
 
-        consumeService.storeStartOffsets("g", Set.of("orders"));
+        consumeService.startOffsets().storeStartOffsets("g", Set.of("orders"));
         advanceTime(1);
         publish(2);
 
@@ -105,7 +105,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(StartPosition.LATEST)));
         stabilize(kafka);
 
-        consumeService.storeStartOffsets("g", Set.of("orders"));
+        consumeService.startOffsets().storeStartOffsets("g", Set.of("orders"));
         advanceWithHeartbeats(10, kafka);
 
         assertThat(committed()).isEmpty();
@@ -115,7 +115,6 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     @ValueSource(booleans = {false, true})
     void newLeaderReservesATopicUntilItsConsumersHaveHadTimeToReconnect(boolean reconnects) {
         acknowledge(receive(false).messages().get(0));
-        mayHaveOtherConsumers = true;
         failOver();
 
         assertThat(kafka.join().outcome).isEqualTo(ErrorCode.HA_NOT_AVAILABLE);
@@ -136,7 +135,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void queueAddedAfterAResetOfAllQueuesHasAnOffsetOnlyAfterGrpcConsumers(boolean hadGrpcConsumers) {
-        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(0, 0L, 1, 0L), outcome -> {});
+        consumeService.admin().seek("g", 1, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(0, 0L, 1, 0L), outcome -> {});
         loop.runUntilIdle();
         if (hadGrpcConsumers) {
             receive(false).messages().forEach(this::acknowledge);
@@ -154,7 +153,6 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     @Test
     void newCoordinatorEpochDoesNotReserveTopicsAgain() {
         acknowledge(receive(false).messages().get(0));
-        mayHaveOtherConsumers = true;
         failOver();
         loop.advance(ClientRegistry.NEW_LEADER_GRACE);
 

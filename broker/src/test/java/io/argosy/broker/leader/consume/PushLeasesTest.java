@@ -5,7 +5,7 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
@@ -257,7 +257,7 @@ class PushLeasesTest {
     void lateAcknowledgementIsRejectedAfterAReset() {
         Sink got = deliverOne(renewableRequest());
         f.advanceTime(60_000);
-        f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), outcome -> {});
+        f.consumeService.admin().seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), outcome -> {});
         f.loop.runUntilIdle();
 
         assertThat(f.ackCode("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);

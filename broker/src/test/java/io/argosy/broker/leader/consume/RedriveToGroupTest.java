@@ -63,7 +63,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).hasSize(2);
 
         List<RedriveResult> results = new ArrayList<>();
-        consumeService.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
+        consumeService.deadLetters().redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
         loop.runUntilIdle();
         assertThat(results).containsExactly(new RedriveResult(true, 2, ""));
     }
@@ -171,7 +171,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         for (int polls = 0; polls < 10; polls++) {
             receive("mail", false, "*");
         }
-        consumeService.redrive(
+        consumeService.deadLetters().redrive(
                 "g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), redriven -> {});
         advanceTime(11);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(12);
@@ -185,7 +185,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         assertThat(receive("mail", true, "*").ids()).containsExactly("a");
         List<MoveResult> results = new ArrayList<>();
 
-        consumeService.deadLetter("mail", "orders", 0, 2, results::add);
+        consumeService.deadLetters().deadLetter("mail", "orders", 0, 2, results::add);
         loop.runUntilIdle();
 
         assertThat(results).singleElement().satisfies(result -> {

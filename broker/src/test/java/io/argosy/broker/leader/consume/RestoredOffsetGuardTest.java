@@ -14,7 +14,6 @@ import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RawFilterExpression;
-import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
@@ -46,14 +45,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
         term += HistoryTerms.JUMP;
         leader.raft.becomeLeaderInTerm(term);
         leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
-        electLeader();
-    }
-
-    private void electLeader() {
         failOver();
-        var records = new ConsumerMetadataReplicator(
-                leader.state.consumers(), leader.proposer, this, () -> true, loop, loop, LogWriteMeter.NONE);
-        consumeService.setRestoreGuard(new RestoredOffsetGuard(leader.state, records, loop));
     }
 
     @Test
@@ -61,7 +53,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
         assertThat(List.of(pull("a", 8), pull("a", 8), pull("b", 99))).containsOnly("back to 3");
         assertThat(pull("a", 3)).isEqualTo("read 3");
 
-        electLeader();
+        failOver();
 
         assertThat(pull("a", 8)).isEqualTo("read 8");
         assertThat(pull("c", 8)).isEqualTo("back to 3");

@@ -5,7 +5,7 @@ import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.CreateTopic;
@@ -57,7 +57,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
     private void seek(ResetMode move, long offset) {
         List<Outcome<?>> responses = new ArrayList<>();
-        consumeService.seek("g", topicId, move, Map.of(0, offset), responses::add);
+        consumeService.admin().seek("g", topicId, move, Map.of(0, offset), responses::add);
         loop.runUntilIdle();
         assertThat(responses).singleElement().isInstanceOf(Outcome.Done.class);
     }

@@ -5,7 +5,7 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.group.ProgressChange;
@@ -24,7 +24,7 @@ class SeekTest {
 
     private Outcome<?> seek(long offset) {
         List<Outcome<?>> responses = new ArrayList<>();
-        f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, offset), responses::add);
+        f.consumeService.admin().seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, offset), responses::add);
         f.loop.runUntilIdle();
         return responses.get(0);
     }
@@ -53,7 +53,7 @@ class SeekTest {
         assertThat(f.ackCode("g", held.handle(8))).isEqualTo(Code.OK);
 
         List<Outcome<?>> responses = new ArrayList<>();
-        f.consumeService.seek("g", TOPIC_ID, ResetMode.SKIP, Map.of(0, 5L), responses::add);
+        f.consumeService.admin().seek("g", TOPIC_ID, ResetMode.SKIP, Map.of(0, 5L), responses::add);
         f.loop.runUntilIdle();
 
         assertThat(responses).singleElement().isInstanceOf(Outcome.Done.class);
@@ -82,7 +82,7 @@ class SeekTest {
         f.advanceTime(100);
         f.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         List<Outcome<?>> responses = new ArrayList<>();
-        f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), responses::add);
+        f.consumeService.admin().seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), responses::add);
         f.advanceTime(5000);
         assertThat(responses).singleElement().isInstanceOf(Outcome.Busy.class);
         Sink next = f.call("c2", pushRequest("g"));

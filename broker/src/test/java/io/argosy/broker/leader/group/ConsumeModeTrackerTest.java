@@ -3,7 +3,6 @@ package io.argosy.broker.leader.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.SingleNodeRaft;
-import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.LogWriteMeter;

@@ -2,6 +2,7 @@ package io.argosy.broker.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.server.session.ClientKind;
 import io.argosy.wire.route.HistoryTerms;
@@ -30,7 +31,7 @@ final class CoordinatorFailoverTest {
         world.run(millisBeforeCommit);
 
         assertThat(world.await(consumer.commit(1, ""))).isEmpty();
-        assertThat(host.coordinator.isConsuming("remote", "remote")).isTrue();
+        assertThat(host.verdictForPushConsumer("remote")).isEqualTo(Verdict.REJECT);
     }
 
     @Test
@@ -51,7 +52,7 @@ final class CoordinatorFailoverTest {
         world.run(8000);
         assertThat(undone).isDone();
 
-        assertThat(consumer.coordinator.coordinator.isInUse("remote")).isFalse();
+        assertThat(consumer.coordinator.service.groups().isInUse("remote")).isFalse();
         SimulatedConsumer successor = new SimulatedConsumer("remote", consumer.coordinator);
         assertThat(world.await(successor.start())).isZero();
         world.run(8000);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupError;
+import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -149,8 +150,8 @@ final class ForwardedOffsetsTest {
         SimulatedLeader next = world.start("a");
         world.run(8000);
 
-        assertThat(next.coordinator.isInUse("remote")).isTrue();
-        assertThat(next.coordinator.isConsuming("remote", "remote")).isTrue();
+        assertThat(next.service.groups().isInUse("remote")).isTrue();
+        assertThat(next.verdictForPushConsumer("remote")).isEqualTo(Verdict.REJECT);
         assertThat(first.coordinator.assignments("remote")).isEmpty();
     }
 
@@ -183,7 +184,9 @@ final class ForwardedOffsetsTest {
     @Test
     void joinWaitsWhileTheHostExpectsConsumersOfAnotherProtocol() {
         assertThat(world.await(remote.commit(5, ""))).isEmpty();
-        world.mayHaveOtherConsumers = true;
+ added.clients.onActivity("pull", ClientKind.PULL_CONSUMER, "remote");
+ added.service.groups().replicateConsumeModes();
+ world.run(100);
         world.start("a");
         world.run(8000);
 

@@ -7,7 +7,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
-import io.argosy.broker.leader.metadata.MetadataLeader;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.simulation.leader.VirtualTime;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
@@ -47,7 +47,6 @@ final class SimulatedCluster {
     /** The broker groups that can neither call nor be called by others. Their clients still reach them. */
     final Set<String> isolated = new TreeSet<>();
 
-    boolean mayHaveOtherConsumers;
     int delayedPercent;
     Consumer<SimulatedLeader> onStart = leader -> {};
     private final VirtualTime time = new VirtualTime();

@@ -4,19 +4,21 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.consume.ConsumeService;
-import io.argosy.broker.leader.consume.ProgressLog;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.group.kafka.GroupCoordinator;
+import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ManualLoop;
 import io.argosy.broker.leader.metadata.ClusterMetadataService;
-import io.argosy.broker.leader.metadata.MetadataLeader;
 import io.argosy.broker.leader.metadata.TopicPinner;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.BrokerGroupStage;
@@ -55,6 +57,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
     final ClientRegistry clients;
     final BrokerGroupCluster cluster;
     final ClusterMetadataService metadata;
+    final ConsumeService service;
     final GroupCoordinator coordinator;
     private final InMemoryStateStore store;
     ResourceAuthorizer authorizer = (caller, action, resource, resourceName) -> true;
@@ -76,29 +79,6 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 new CommandProposer(raft(world.fault == PlantedFault.LEADER_NOT_CONFIRMED), replica.machine::result);
         var memory = new LeaderMemoryBudget(64 << 20);
         clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
-        ConsumeService service = ConsumeService.start(
-                new ConsumeService.Dependencies(
-                        raft(false),
-                        proposer,
-                        leadership,
-                        replica.topics,
-                        new TopicAccessChecker(
-                                replica.topics,
-                                (caller, action, resource, resourceName) ->
-                                        authorizer.allows(caller, action, resource, resourceName)),
-                        replica.groupTable,
-                        clients,
-                        name,
-                        loop,
-                        new ByteBudget(1 << 20, Integer.MAX_VALUE),
-                        memory,
-                        feature -> true,
-                        Duration.ofDays(3),
-                        loop),
-                ConsumeConfig.DEFAULT,
-                replica.queues,
-                new QueueReader(replica.messageLog, replica.topics, replica.state.queues()),
-                loop);
         cluster = new BrokerGroupCluster(new BrokerGroupCluster.Dependencies(
                 this::route,
                 () -> Optional.of(uuid),
@@ -121,16 +101,30 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 new ClientAuthorizer(SECRET, loop, loop::nanoTime),
                 new TopicPinner(proposer, (number, note) -> {}, this, loop),
                 this));
-        coordinator = new GroupCoordinator(
-                new ProgressLog(service),
-                replica.features,
-                replica.state.restores().points(),
-                replica.state.transactions(),
-                clients,
-                (user, group) -> {},
-                group -> world.mayHaveOtherConsumers);
-        coordinator.connect(cluster);
-        service.setKafkaGroups(coordinator);
+        service = ConsumeService.start(
+                new ConsumeService.Dependencies(
+                        raft(false),
+                        proposer,
+                        leadership,
+                        replica.topics,
+                        new TopicAccessChecker(
+                                replica.topics,
+                                (caller, action, resource, resourceName) ->
+                                        authorizer.allows(caller, action, resource, resourceName)),
+                        replica.groupTable,
+                        clients,
+                        name,
+                        loop,
+                        new ByteBudget(1 << 20, Integer.MAX_VALUE),
+                        memory,
+                        feature -> true,
+                        Duration.ofDays(3),
+                        loop),
+                new ConsumeService.Collaborators(replica.state, clients, new RemotingGroupRegistry(this), () -> Optional::empty, topic -> List.of(), () -> Optional.of(cluster)), ConsumeConfig.DEFAULT,
+                replica.queues,
+                new QueueReader(replica.messageLog, replica.topics, replica.state.queues()),
+                loop);
+        coordinator = service.kafka();
         loop.execute(this::poll);
     }
 
@@ -173,6 +167,11 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
 
     BrokerGroupStage stage() {
         return replica.topics.brokerGroupStage();
+    }
+
+    /** Returns what happens to a push consumer of the consumer group that is named after its topic. */
+    Verdict verdictForPushConsumer(String topic) {
+        return service.groups().verdict(ConsumerKind.LEASE, topic, topic);
     }
 
     void propose(Command command) {

@@ -4,7 +4,7 @@ import static io.argosy.broker.BrokerFixtures.retentionSettings;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.TestSettings;
-import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
 import io.argosy.broker.simulation.checker.HistoryChecker;
@@ -727,7 +727,7 @@ final class BrokerSimulation {
         }
         Map<Integer, Long> offsets = randomOffsets(at.get(), view.get(), random);
         checker().onSeekStarted(groupName, topic);
-        at.get().leader().consumeService().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
+        at.get().leader().consumeService().admin().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
             if (outcome.isDone()) {
                 checker().onSeekApplied(groupName, topic, offsets);
             }
@@ -797,7 +797,7 @@ final class BrokerSimulation {
     void redrive(String groupName) {
         checker().onRedrive(groupName);
         leader().ifPresent(process -> process.leader()
-                .consumeService()
+                .consumeService().deadLetters()
                 .redrive(
                         groupName,
                         MessageFilter.ALL,

@@ -108,7 +108,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.CURRENT_OFFSETS,
                         "Kafka: a committed offset is looked up without a quorum round",
-                        "leader/group/kafka/GroupCoordinator.java",
+                        "leader/group/kafka/LocalOffsetService.java",
                         "progress.runAfterLeadershipConfirmed(completion, lookUp);",
                         "lookUp.run();",
                         42),
@@ -130,7 +130,7 @@ class PlantedBugDetectionTest {
                         Rule.NO_REDELIVERY,
                         "an acknowledgement succeeds before its shared commit",
                         "leader/consume/ReceiveAndAckService.java",
-                        "consumeService.replicator().onSharedCommit(commitListener(() -> completion.complete(invalid), completion));",
+                        "shared.replicator().onSharedCommit(commitListener(() -> completion.complete(invalid), completion));",
                         "completion.complete(invalid);",
                         985_602),
                 new Fault(
@@ -334,14 +334,14 @@ class PlantedBugDetectionTest {
                         "a consumer that renews gets the acknowledgement timeout as its first lease",
                         "leader/consume/ReceiveOperation.java",
                         "leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();",
-                        "leaseMillis = consumeService.deliverySettings().ackTimeout(group, topic.isFifo()).toMillis();",
+                        "leaseMillis = shared.deliverySettings().ackTimeout(group, topic.isFifo()).toMillis();",
                         5_107_201),
                 new Fault(
                         Rule.LOST_RESPONSE,
                         "the acknowledgement timeout lasts twice as long",
                         "leader/consume/ReceiveOperation.java",
-                        "leaseMillis = consumeService\n                    .deliverySettings()",
-                        "leaseMillis = 2 * consumeService.deliverySettings()",
+                        "leaseMillis = shared.deliverySettings()",
+                        "leaseMillis = 2 * shared.deliverySettings()",
                         89_601),
                 new Fault(
                         Rule.NO_REDELIVERY,
@@ -500,7 +500,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.FIFO_ORDER,
                         "after a seek, a message group does not wait for its in-flight message",
-                        "leader/consume/ConsumeService.java",
+                        "leader/consume/ConsumerGroupAdmin.java",
                         "} else if (known != null && inOrder) {",
                         "} else if (known != null && inOrder && false) {",
                         89_601),
@@ -711,8 +711,8 @@ class PlantedBugDetectionTest {
                         Rule.GAP_PASSED,
                         "a consumer group does not skip the gap that it has leased",
                         "leader/consume/ReceiveOperation.java",
-                        "!loading.get().gaps().isEmpty()",
-                        "loading.get().gaps().size() < 0",
+                        "if (gaps.isPresent())",
+                        "if (gaps.isPresent() && false)",
                         110),
                 new Fault(
                         Rule.FILES_CONVERGE,

@@ -5,13 +5,19 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.ProducerTransactionApi;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.restore.RestorePoints;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
@@ -23,13 +29,17 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
-/** Validates and looks up the offsets of Kafka consumer groups. Thread-safe. */
+/** Authorizes the requests of Kafka consumer groups, and validates and looks up their offsets. Thread-safe. */
 public record GroupOffsets(
         TopicAccessChecker access,
         ConsumerGroupTable table,
         RestorePoints restorePoints,
-        ProducerTransactionTable transactions) {
+        ProducerTransactionTable transactions,
+        FeatureLevel features,
+        Supplier<Optional<BrokerGroupCluster>> cluster) {
     static final int METADATA_CHARS_MAX = 4096;
 
     /** Metadata is kept on disk, so only this limit bounds the memory of a lookup. */
@@ -146,5 +156,50 @@ public record GroupOffsets(
             }
         });
         return queues;
+    }
+
+    public void authorize(Caller caller, Action needed, String group) {
+        features.disabledReason(Feature.KAFKA_PROTOCOL).ifPresent(reason -> {
+            throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
+        });
+        ResourceNames.kafkaGroupNameError(group)
+                .or(() -> features.unsupportedGroupNameReason(group))
+                .ifPresent(problem -> {
+                    throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
+                });
+        access.authorizer().require(caller, needed, Resource.GROUP, group);
+    }
+
+    Action lookupAction(Caller caller, String group) {
+        return access.authorizer().offsetLookupAction(caller, Resource.GROUP, group);
+    }
+
+    /** Returns why a transaction cannot use these queues. It is limited to this broker group. */
+    public Map<QueueName, BrokerError> transactionErrors(Caller caller, Use use, Set<QueueName> queues) {
+        ClusterView view = clusterView();
+        BrokerError unknown = noSuchQueue();
+        Map<QueueName, BrokerError> errors = new HashMap<>();
+        queues.stream().collect(Collectors.groupingBy(QueueName::topic)).forEach((name, ofTopic) -> {
+            Optional<TopicView> topic = access.topics().topic(name);
+            Optional<BrokerError> error =
+                    rejection(caller, use, name).or(() -> foreignTopicError(name, view.locate(name, topic)));
+            ofTopic.stream()
+                    .filter(queue -> error.isPresent()
+                            || topic.isEmpty()
+                            || !topic.get().hasQueue(queue.queueId()))
+                    .forEach(queue -> errors.put(queue, error.orElse(unknown)));
+        });
+        return errors;
+    }
+
+    private static Optional<BrokerError> foreignTopicError(String topic, ClusterView.Location location) {
+        return location.error()
+                .or(() -> location.peer()
+                        .map(peer -> ProducerTransactionApi.foreignTopicError(
+                                topic, peer.listing().name())));
+    }
+
+    ClusterView clusterView() {
+        return cluster.get().map(BrokerGroupCluster::view).orElse(ClusterView.ALONE);
     }
 }

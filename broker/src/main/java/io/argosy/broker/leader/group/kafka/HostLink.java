@@ -11,7 +11,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
-import io.argosy.broker.leader.consume.ProgressLog;
+import io.argosy.broker.leader.group.ProgressLog;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
@@ -217,11 +217,11 @@ final class HostLink {
         stamp = new Stamp(stamp.coordinator(), stamp.epoch(), stamp.term(), stamp.sequence() + 1);
         var batch = new ForwardedBatch(
                 stamp, host, peer.report().orElseThrow().confirmation().term(), operations);
-        return progress.dependencies()
+        return progress.context()
                 .proposer()
                 .confirmLeadership()
                 .thenCompose(
-                        applied -> progress.dependencies().leadership().view().term()
+                        applied -> progress.context().leadership().view().term()
                                         == batch.stamp().term()
                                 ? cluster.network().forward(peer.address(), batch)
                                 : CompletableFuture.failedFuture(unavailable()));
@@ -230,7 +230,7 @@ final class HostLink {
     /** The coordinator stores a host's restore together with a new epoch, and this link serves the members of the old one. */
     private boolean membersPredateRestore(Peer peer) {
         return cluster.hasNewlyRestoredPeer(peer.report().orElseThrow().directory())
-                || progress.dependencies().groupTable().coordinatorEpoch() > stamp.epoch();
+                || progress.context().groupTable().coordinatorEpoch() > stamp.epoch();
     }
 
     private Optional<Peer> peer() {

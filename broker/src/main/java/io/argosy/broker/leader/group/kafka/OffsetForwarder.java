@@ -18,8 +18,8 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
-import io.argosy.broker.leader.consume.ProgressLog;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.group.ProgressLog;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
@@ -148,7 +148,7 @@ final class OffsetForwarder {
     }
 
     private Location locate(ClusterView view, String topic) {
-        return view.locate(topic, progress.dependencies().topics().topic(topic));
+        return view.locate(topic, progress.context().topics().topic(topic));
     }
 
     private static Map<QueueName, CommittedOffset> withoutOffsets(Stream<QueueName> queues) {
@@ -199,7 +199,7 @@ final class OffsetForwarder {
 
     /** Returns the members that subscribe to the peer's topics, as far as they fit in a batch. */
     private GroupGeneration membersAt(ClusterView view, Peer peer, String group) {
-        GroupGeneration stored = progress.dependencies().groupTable().generation(group);
+        GroupGeneration stored = progress.context().groupTable().generation(group);
         List<Member> members = new ArrayList<>();
         long bytes = 0;
         for (Member member : stored.members()) {

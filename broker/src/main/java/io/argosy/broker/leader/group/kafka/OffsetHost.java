@@ -11,40 +11,29 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
-import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
-import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.wire.access.AccessPermission.Action;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/**
- * Executes the batches of a coordinator in another broker group, and keeps a copy of the members that read this broker group's
- * topics. The coordinator's memory budget bounds that copy. Event loop only, unless noted.
- */
+/** Executes the batches of a coordinator in another broker group. Event loop only. */
 final class OffsetHost {
 
-    private record Members(GroupGeneration generation, Set<String> topics) {}
-
-    private static final Members NO_MEMBERS = new Members(GroupGeneration.NONE, Set.of());
-
-    private final GroupCoordinator local;
-    private final ClientRegistry clients;
-    private final Map<String, Members> groups = new ConcurrentHashMap<>();
+    private final LocalOffsetService local;
+    private final KafkaMembership members;
     private Stamp latest = new Stamp(new UUID(0, 0), BrokerGroupDirectory.NO_EPOCH, 0, 0);
 
-    OffsetHost(GroupCoordinator local, ClientRegistry clients) {
+    OffsetHost(LocalOffsetService local, KafkaMembership members) {
         this.local = local;
-        this.clients = clients;
+        this.members = members;
     }
 
     /** Fails if a later batch may have been executed: a delayed commit must not follow a successor's lookup or commit. */
@@ -58,7 +47,7 @@ final class OffsetHost {
         }
         if (Stamp.BY_SENDER.compare(stamp, latest) != 0) {
             // Members that were admitted again would lose their topics to later consumers of another protocol.
-            retainOnly(batch.operations().stream()
+            members.retainHosted(batch.operations().stream()
                     .filter(operation -> operation.kind() == Kind.SET_MEMBERS)
                     .map(Operation::group)
                     .collect(Collectors.toSet()));
@@ -86,8 +75,8 @@ final class OffsetHost {
         String group = operation.group();
         Set<QueueName> queues = operation.queues().keySet();
         if (operation.kind() != Kind.SET_MEMBERS) {
-            local.authorize(
-                    caller, operation.kind().isLookup() ? local.lookupAction(caller, group) : Action.SUBSCRIBE, group);
+            GroupOffsets offsets = local.groupOffsets();
+ offsets.authorize(caller, operation.kind().isLookup() ? offsets.lookupAction(caller, group) : Action.SUBSCRIBE, group);
         }
         switch (operation.kind()) {
             case ADMIT ->
@@ -96,12 +85,12 @@ final class OffsetHost {
             case SET_MEMBERS -> setMembers(group, operation.members());
             case COMMIT -> {
                 var completion = ResultCompletion.ofCommit();
-                local.commitHere(caller, group, Optional.empty(), operation.queues(), completion);
+                local.commit(caller, group, Optional.empty(), operation.queues(), completion);
                 return completion.result();
             }
             case LOOK_UP, LOOK_UP_ALL -> {
                 var completion = ResultCompletion.ofLookup(unstable -> {});
-                local.lookUpHere(
+                local.lookUp(
                         caller,
                         group,
                         operation.kind() == Kind.LOOK_UP ? Optional.of(queues) : Optional.empty(),
@@ -113,7 +102,7 @@ final class OffsetHost {
     }
 
     private void setMembers(String group, GroupGeneration generation) {
-        Set<String> topics = new TreeSet<>();
+        Set<String> topics = new HashSet<>();
         for (Member member : generation.members()) {
             var caller = new ForwardedCaller(
                     member.profile().user(), member.id(), member.profile().address());
@@ -122,38 +111,7 @@ final class OffsetHost {
                     group,
                     member.profile().topics().stream().filter(topics::add).toList());
         }
-        Set<String> staying =
-                generation.members().stream().map(GroupCoordinator::keyOf).collect(Collectors.toSet());
-        generation(group).members().stream()
-                .map(GroupCoordinator::keyOf)
-                .filter(key -> !staying.contains(key))
-                .forEach(key -> clients.removeKafkaMember(key, DepartureKind.NONE));
-        groups.compute(group, (same, before) -> staying.isEmpty() ? null : new Members(generation, topics));
-        generation.members().forEach(member -> local.register(group, member));
-        local.protectUnreadMessages(group);
+        members.setHosted(group, generation);
     }
 
-    void clear() {
-        retainOnly(Set.of());
-    }
-
-    private void retainOnly(Set<String> kept) {
-        groups.keySet().stream()
-                .filter(group -> !kept.contains(group))
-                .forEach(group -> setMembers(group, GroupGeneration.NONE));
-    }
-
-    Set<String> groups() {
-        return groups.keySet();
-    }
-
-    /** Thread-safe. */
-    GroupGeneration generation(String group) {
-        return groups.getOrDefault(group, NO_MEMBERS).generation;
-    }
-
-    /** Thread-safe. */
-    Set<String> topics(String group) {
-        return groups.getOrDefault(group, NO_MEMBERS).topics;
-    }
 }

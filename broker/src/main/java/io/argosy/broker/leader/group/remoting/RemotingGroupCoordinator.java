@@ -83,11 +83,6 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         MonotonicScheduler.Handle unused = timers.schedule(0, action);
     }
 
-    /** Returns whether remoting members read the topic, in which case the consumer group's other members may not. */
-    public boolean isConsuming(String group, String topic) {
-        return registry.membership(group).subscribesTo(topic);
-    }
-
     /** Returns a thread-safe view of the consumer groups and their members. */
     public RemotingGroupRegistry registry() {
         return registry;

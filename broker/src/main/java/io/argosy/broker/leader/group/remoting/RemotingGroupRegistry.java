@@ -4,7 +4,6 @@ import static io.argosy.server.remoting.RemotingProperties.RETRY_TOPIC;
 import static java.util.stream.Collectors.toSet;
 
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.consume.RemotingPullCoordinator;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -38,7 +37,7 @@ import java.util.stream.Stream;
  * messages after a restart. Each set's own offset is cached here. The cache is kept for a while after the last member
  * has left, in case it returns.
  */
-public final class RemotingGroupRegistry implements RemotingPullCoordinator {
+public final class RemotingGroupRegistry  {
 
     /**
      * How long each consumer's offset commit is cached. Members of a consumer group that have different filters may
@@ -94,7 +93,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     private final Map<String, Group> groups = new ConcurrentHashMap<>();
     private final MonotonicScheduler timers;
 
-    RemotingGroupRegistry(MonotonicScheduler timers) {
+    public RemotingGroupRegistry(MonotonicScheduler timers) {
         this.timers = timers;
     }
 
@@ -145,6 +144,10 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                 .map(member -> ClientKey.user(member.client()));
     }
 
+    public boolean isConsuming(String name, String topic) {
+        return membership(name).subscribesTo(topic);
+    }
+
     /** Returns the topics to which the consumer group's remoting clients subscribe. */
     public Set<String> topics(String name) {
         return membership(name).topics();
@@ -192,12 +195,12 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         group(name).ifPresent(group -> group.commits.keySet().removeIf(queue -> topicIds.test(queue.topicId())));
     }
 
-    @Override
+    /** Records that a consumer has pulled the queue's messages up to, but not including, {@code nextOffset}. */
     public void onPulled(GroupQueueKey queue, long nextOffset) {
         group(queue.group()).ifPresent(group -> group.pulledOffsets.put(queue, nextOffset));
     }
 
-    @Override
+    /** Records one consumer's offset commit, and returns the offset to store for its whole consumer group. */
     public long commit(CallContext caller, GroupQueueKey queue, long offset) {
         Group group = groups.get(queue.group());
         if (group == null) {
@@ -241,7 +244,10 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         return commits.stream().filter(commit -> nowNanos - commit.atNanos < COMMIT_RETENTION.toNanos());
     }
 
-    @Override
+    /**
+     * Records that a consumer has asked where to resume, and returns its own offset, if any. It resumes at the higher of
+     * this and the committed offset.
+     */
     public OptionalLong onOffsetQuery(CallContext caller, GroupQueueKey queue) {
         Group group = groups.get(queue.group());
         if (group == null) {
@@ -256,7 +262,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                 .min();
     }
 
-    @Override
+    /** Returns the filter to apply to a pull, which can match more messages than the consumer's own. */
     public MessageFilter filterOfPull(CallContext caller, String name, String topic, MessageFilter own) {
         Group group = groups.get(name);
         return group == null
@@ -269,7 +275,6 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
      * subscription. The broker must filter these out, because all members share one retry topic and clients do not
      * filter it.
      */
-    @Override
     public boolean isRetryForOtherMembers(CallContext caller, String name, StoredMessage stored) {
         GroupMembership membership = membership(name);
         Optional<QueueSharingMembers> own =

@@ -90,7 +90,7 @@ final class RemotingGroupCoordinatorTest {
         assertThat(memberIds(watchMembers("b"))).containsExactly("a", "b");
 
         assertThat(memberIds(waiting)).containsExactly("a", "b");
-        assertThat(coordinator.isConsuming("g", "t")).isTrue();
+        assertThat(coordinator.registry().isConsuming("g", "t")).isTrue();
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.consume;
+package io.argosy.broker.leader.group;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
@@ -59,7 +59,7 @@ public final class ConsumerMetadataReplicator {
     }
 
     /** Returns whether the feature level allows replication. If not, a leader change loses the metadata. */
-    boolean isEnabled() {
+    public boolean isEnabled() {
         return featureEnabled.getAsBoolean();
     }
 

@@ -1,4 +1,4 @@
-package io.argosy.broker.leader.metadata;
+package io.argosy.broker.leader.cluster;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.raft.ReplicaId;

@@ -1,0 +1,276 @@
+package io.argosy.broker.leader.group;
+
+import static io.argosy.broker.leader.core.PerUserLruCache.keyOfUser;
+import static io.argosy.server.session.ClientKind.PULL_CONSUMER;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.group.ReadState.Verdict;
+import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.GroupSubscriptions;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ConsumerMode;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Knows who reads each consumer group, and decides whether a further consumer may (docs/adr/0089). Kinds that would
+ * overwrite each other's offsets exclude each other, and the first one keeps the topic. The {@link ReadState} is derived
+ * from the members and clients on each request, so it cannot differ from them. Valid on the leader. Thread-safe, except
+ * that Kafka consumers are admitted on the event loop.
+ */
+public final class ConsumerGroupRegistry {
+
+    private static final int CLIENTS_MAX = 50_000;
+
+    /**
+     * The type of a consumer that uses RocketMQ's remoting protocol. Only a push consumer picks up an operator's offset
+     * reset without being restarted.
+     */
+    enum RemotingType {
+        PUSH,
+        PULL,
+        BROADCAST
+    }
+
+    /**
+     * The type (push, pull or broadcast) that a RocketMQ remoting consumer declared when it joined its consumer group.
+     *
+     * @param sequence a number that increases with each join. If several users have joined with the same group and
+     *     client ID, the latest join determines the type.
+     */
+    private record DeclaredType(RemotingType type, long sequence) {}
+
+    private final ProgressLog progress;
+    private final ConsumerGroupTable groupTable;
+    private final TopicAccessChecker topicAccess;
+    private final ClientRegistry clients;
+    private final KafkaMembers kafka;
+    private final RemotingGroupRegistry remoting;
+    private final ConsumeModeTracker consumeModes;
+
+    /** By user, consumer group and client ID. */
+    private final PerUserLruCache<DeclaredType> remotingTypes = new PerUserLruCache<>(CLIENTS_MAX);
+
+    private final AtomicLong admissionCounter = new AtomicLong();
+
+    // The consumer groups that may have had RocketMQ or Argosy consumers at the election. Event loop only.
+    private Set<String> reconnectingGroups = Set.of();
+    private long reconnectDeadlineNanos;
+
+    public ConsumerGroupRegistry(
+            ProgressLog progress,
+            TopicAccessChecker topicAccess,
+            ClientRegistry clients,
+            KafkaMembers kafka,
+            RemotingGroupRegistry remoting,
+            ConsumerMetadataReplicator records) {
+        this.progress = progress;
+        this.groupTable = progress.context().groupTable();
+        this.topicAccess = topicAccess;
+        this.clients = clients;
+        this.kafka = kafka;
+        this.remoting = remoting;
+        this.consumeModes = new ConsumeModeTracker(records, groupTable::groups, progress.loop()::nanoTime);
+    }
+
+    /**
+     * Checks that a consumer may read the topics or commit offsets in them.
+     *
+     * @throws GroupError if a Kafka consumer is rejected
+     * @throws BrokerError if another consumer is rejected, or if the consumer must try again
+     */
+    public void admit(Caller caller, ConsumerKind kind, String group, Collection<String> topics) {
+        Readers readers = new Readers(group);
+        boolean takesIdleTopic = false;
+        for (String topic : topics) {
+            ReadState state = readers.stateFor(kind, topic);
+            Verdict verdict = state.verdictFor(kind);
+            if (verdict == Verdict.REJECT || verdict == Verdict.RETRY) {
+                throw rejection(caller, state, group, topic);
+            }
+            takesIdleTopic |= state == ReadState.IDLE;
+        }
+        if (kind == ConsumerKind.KAFKA && takesIdleTopic && readers.otherClients().isEmpty()) {
+            consumeModes.setKafka(caller.identity().user(), group, true);
+            consumeModes.setBroadcastMode(caller.identity().user(), group, false);
+        }
+    }
+
+    /** Returns what {@link #admit} would decide now, for a request that has waited since. */
+    public Verdict verdict(ConsumerKind kind, String group, String topic) {
+        return new Readers(group).stateFor(kind, topic).verdictFor(kind);
+    }
+
+    private RuntimeException rejection(Caller caller, ReadState state, String group, String topic) {
+        String conflict = "consumer group " + group + " reads topic " + topic + " with ";
+        String advice = " consumers: stop them first, or use another consumer group";
+        return switch (state) {
+            case KAFKA ->
+                topicAccess
+                        .revokedPermission(caller, topic, group)
+                        .orElseGet(() -> new BrokerError(ErrorCode.FORBIDDEN, conflict + "Kafka" + advice));
+            case REMOTING, LEASED_OR_PULLED ->
+                new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, conflict + "RocketMQ or Argosy" + advice);
+            case AWAITING_RECONNECTION ->
+                new BrokerError(
+                        ErrorCode.HA_NOT_AVAILABLE,
+                        "the leader has just changed, and RocketMQ or Argosy consumers of consumer group " + group
+                                + " may still be reconnecting: Kafka consumers wait for up to "
+                                + ClientRegistry.NEW_LEADER_GRACE.toSeconds() + " seconds");
+            case IDLE -> throw new IllegalArgumentException("an idle topic admits every consumer");
+        };
+    }
+
+    /** The consumers of one consumer group, during one request. */
+    private final class Readers {
+        private final String group;
+        private @Nullable GroupSubscriptions otherClients;
+
+        Readers(String group) {
+            this.group = group;
+        }
+
+        /** The later states search all clients, so they are reported as idle to the kinds that they all admit. */
+        ReadState stateFor(ConsumerKind kind, String name) {
+            if (kafka.isConsuming(group, name)) {
+                return ReadState.KAFKA;
+            }
+            if (remoting.isConsuming(group, name)) {
+                return ReadState.REMOTING;
+            }
+            if (ReadState.LEASED_OR_PULLED.verdictFor(kind) == Verdict.ADMIT
+                    && ReadState.AWAITING_RECONNECTION.verdictFor(kind) == Verdict.ADMIT) {
+                return ReadState.IDLE;
+            }
+            Optional<Integer> topicId = topicAccess.topics().topic(name).map(TopicView::topicId);
+            if (otherClients().subscribesTo(name)
+                    || topicId.filter(id -> isLeasedOrPulled(name, id)).isPresent()) {
+                return ReadState.LEASED_OR_PULLED;
+            }
+            return topicId.filter(this::awaitsReconnection).isPresent()
+                    ? ReadState.AWAITING_RECONNECTION
+                    : ReadState.IDLE;
+        }
+
+        private boolean isLeasedOrPulled(String name, int topicId) {
+            return progress.subscriptions().hasWaiters(new GroupTopicKey(group, topicId))
+                    || (otherClients().mightSubscribeTo(name) && groupTable.hasProgress(group, topicId));
+        }
+
+        private boolean awaitsReconnection(int topicId) {
+            return reconnectingGroups.contains(group)
+                    && progress.loop().nanoTime() - reconnectDeadlineNanos < 0
+                    && otherClients().isEmpty()
+                    && groupTable.hasPosition(group, topicId);
+        }
+
+        GroupSubscriptions otherClients() {
+            if (otherClients == null) {
+                otherClients = clients.subscriptionsOfNonKafkaClients(group);
+            }
+            return otherClients;
+        }
+    }
+
+    /** Starts waiting for the previous leader's consumers. Event loop only. */
+    public void onElected() {
+        reconnectingGroups = groupTable.groups().stream()
+                .filter(group -> !groupTable.topicIdsReadWithLeases(group).isEmpty()
+                        || reconnectTimeLeft(group).isPresent())
+                .filter(group -> !consumeModes.isKafka(group))
+                .collect(Collectors.toSet());
+        reconnectDeadlineNanos = progress.loop().nanoTime() + ClientRegistry.NEW_LEADER_GRACE.toNanos();
+    }
+
+    /** Returns how much longer the consumer group's pull and remoting consumers may be reconnecting. */
+    Optional<Duration> reconnectTimeLeft(String group) {
+        return consumeModes.reconnectTimeLeft(group);
+    }
+
+    /** Returns whether the consumer group has a waiting receive request or Kafka members. Event loop only. */
+    public boolean isInUse(String group) {
+        return progress.subscriptions().hasWaiters(group) || kafka.isInUse(group);
+    }
+
+    /** Returns whether Kafka members read the topic, or the consumer group was last used by Kafka consumers. */
+    public boolean isReadByKafka(String group, int topicId) {
+        return consumeModes.isKafka(group)
+                || kafka.isConsuming(group, topicAccess.topics().nameOf(topicId));
+    }
+
+    public boolean hasNonKafkaConsumers(String group) {
+        return !new Readers(group).otherClients().isEmpty();
+    }
+
+    boolean isRecordedAsKafka(String group) {
+        return consumeModes.isKafka(group);
+    }
+
+    public void onRemotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
+        String user = caller.identity().user();
+        RemotingType type = mode.getBroadcasting() ? RemotingType.BROADCAST : mode.getPulling() ? RemotingType.PULL : RemotingType.PUSH;
+        remotingTypes.put(
+                keyOfUser(user, group, caller.clientId()),
+                new DeclaredType(type, admissionCounter.incrementAndGet()));
+        consumeModes.setBroadcastMode(user, group, type == RemotingType.BROADCAST);
+        consumeModes.onConnected(user, group);
+    }
+
+    RemotingType remotingType(String group, String clientId) {
+        return remotingTypes.getOfAllUsers(PerUserLruCache.key(group, clientId).digest()).stream()
+                .max(Comparator.comparingLong(DeclaredType::sequence))
+                .map(DeclaredType::type)
+                .orElse(RemotingType.PUSH);
+    }
+
+    /** Returns whether the consumer group has Kafka members, or was last used by Kafka consumers. */
+    public boolean usesKafkaConsumers(String group) {
+        return consumeModes.isKafka(group) || clients.hasKafkaMembers(group);
+    }
+
+    /**
+     * Returns whether the consumer group's most recent consumer used broadcast mode. Broadcast consumers keep their
+     * offsets locally, so this flag may be all that the broker stores about the group.
+     */
+    public boolean isRecordedAsBroadcast(String group) {
+        return consumeModes.isBroadcast(group);
+    }
+
+    /** Replicates which consumer groups broadcast or have consumers, based on the clients connected now. */
+    public void replicateConsumeModes() {
+        Set<String> remotingGroups = remoting.names();
+        Map<String, String> byOffset =
+                new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER && !library.isKafka()));
+        remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
+        consumeModes.replaceConnectedGroups(byOffset);
+        clients.usersByGroup((type, library) -> !library.isKafka())
+                .forEach((group, user) -> consumeModes.setKafka(user, group, false));
+        clients.usersByGroup((type, library) -> type != PULL_CONSUMER || library.isArgosy())
+                .forEach((group, user) -> {
+                    if (!remotingGroups.contains(group)) {
+                        consumeModes.setBroadcastMode(user, group, false);
+                    }
+                });
+    }
+
+    /** Discards the consumer group's records, because a new group of that name may have other consumer types. */
+    public void onGroupDeleted(String group) {
+        consumeModes.removeGroup(group);
+    }
+}

@@ -1,0 +1,167 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.group.KafkaMembers;
+import io.argosy.broker.leader.group.ProgressLog;
+import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator.Assignment;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.broker.state.group.GroupGeneration.Member;
+import io.argosy.server.session.ClientKey;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+
+/**
+ * The Kafka members that this leader knows: those that it coordinates, and a copy of those that read its topics but are
+ * coordinated in another broker group. It lists them in the {@link ClientRegistry}, and keeps their unread messages. Event
+ * loop only, unless noted.
+ */
+public final class KafkaMembership implements KafkaMembers {
+    static final long NOT_LEADING = -1;
+
+    /** Kafka's console consumer makes up such a name and never returns, so no messages are kept for it. */
+    private static final Pattern THROWAWAY_GROUP = Pattern.compile("console-consumer-\\d+");
+
+    private record HostedMembers(GroupGeneration generation, Set<String> topics) {}
+
+    private static final HostedMembers NO_MEMBERS = new HostedMembers(GroupGeneration.NONE, Set.of());
+
+    /** The consumer groups that this leader coordinates, while they have members or requests. */
+    final Map<String, RebalancingGroup> groups = new ConcurrentHashMap<>();
+
+    /** The term whose members are loaded. */
+    volatile long term = NOT_LEADING;
+
+    /** The coordinator's memory budget bounds this copy. */
+    private final Map<String, HostedMembers> hosted = new ConcurrentHashMap<>();
+
+    private final ProgressLog progress;
+    private final LeaseContext context;
+    private final ClientRegistry clients;
+
+    public KafkaMembership(ProgressLog progress, ClientRegistry clients) {
+        this.progress = progress;
+        this.context = progress.context();
+        this.clients = clients;
+    }
+
+    @Override
+    public boolean isConsuming(String group, String topic) {
+        // Requests that have waited for the election arrive before the members are loaded.
+        return term == context.leadership().view().term()
+                ? topicsOf(group).contains(topic)
+                : context.groupTable().generation(group).members().stream()
+                        .anyMatch(member -> member.profile().topics().contains(topic));
+    }
+
+    @Override
+    public boolean isInUse(String name) {
+        RebalancingGroup group = groups.get(name);
+        return group == null ? hosted.containsKey(name) : group.isInUse();
+    }
+
+    Set<String> topicsOf(String name) {
+        RebalancingGroup group = groups.get(name);
+        return group == null ? hosted.getOrDefault(name, NO_MEMBERS).topics : group.topics();
+    }
+
+    /** Replaces the copy of the members that another broker group coordinates. */
+    void setHosted(String group, GroupGeneration generation) {
+        Set<String> staying = new HashSet<>();
+        Set<String> topics = new TreeSet<>();
+        for (Member member : generation.members()) {
+            staying.add(keyOf(member));
+            topics.addAll(member.profile().topics());
+        }
+        hosted.getOrDefault(group, NO_MEMBERS).generation.members().stream()
+                .filter(member -> !staying.contains(keyOf(member)))
+                .forEach(member -> unregister(member, DepartureKind.NONE));
+        hosted.compute(group, (same, before) -> staying.isEmpty() ? null : new HostedMembers(generation, topics));
+        generation.members().forEach(member -> register(group, member));
+        protectUnreadMessages(group);
+    }
+
+    void retainHosted(Set<String> kept) {
+        hosted.keySet().stream()
+                .filter(group -> !kept.contains(group))
+                .forEach(group -> setHosted(group, GroupGeneration.NONE));
+    }
+
+    /** Discards all members, and ends their waiting requests. */
+    void clear() {
+        for (RebalancingGroup group : groups.values()) {
+            group.members().forEach(member -> unregister(member, DepartureKind.NONE));
+            group.close();
+        }
+        groups.clear();
+        retainHosted(Set.of());
+    }
+
+    /** A session can outlast the registry's expiry, and a subscribed topic can be created without a rebalance. */
+    void renewAll() {
+        groups.forEach((name, group) -> renew(name, group.members()));
+        hosted.forEach((name, members) -> renew(name, members.generation.members()));
+    }
+
+    private void renew(String group, List<Member> members) {
+        members.stream()
+                .filter(member -> !clients.renewKafkaMember(keyOf(member)))
+                .forEach(member -> register(group, member));
+        protectUnreadMessages(group);
+    }
+
+    void protectUnreadMessages(String group) {
+        if (!THROWAWAY_GROUP.matcher(group).matches()) {
+            topicsOf(group)
+                    .forEach(name -> context
+                            .topics()
+                            .topic(name)
+                            .ifPresent(topic -> progress.subscribe(group, topic.topicId())));
+        }
+    }
+
+    /** Lists the stored members' queues in this broker group, sorted by topic and member. Thread-safe. */
+    List<Assignment> assignments(String group, ClusterView view) {
+        GroupGeneration generation = Optional.ofNullable(hosted.get(group)).map(HostedMembers::generation).orElseGet(() -> context.groupTable().generation(group));
+        List<Assignment> assignments = new ArrayList<>();
+        for (Member member : generation.members()) {
+            Map<String, BitSet> queues = ConsumerEncoding.assignedQueues(
+                    generation.protocolType(), member.assignment(), context.topics());
+            member.profile().topics().stream()
+                    .filter(topic -> view.locate(topic, context.topics().topic(topic))
+                            .peer()
+                            .isEmpty())
+                    .forEach(topic -> assignments.add(
+                            new Assignment(topic, member.id(), queues.getOrDefault(topic, new BitSet()))));
+        }
+        assignments.sort(Comparator.comparing(Assignment::topic).thenComparing(Assignment::member));
+        return assignments;
+    }
+
+    void register(String group, Member member) {
+        clients.putKafkaMember(
+                keyOf(member),
+                group,
+                member.profile().address(),
+                member.profile().topics());
+    }
+
+    void unregister(Member member, DepartureKind how) {
+        clients.removeKafkaMember(keyOf(member), how);
+    }
+
+    private static String keyOf(Member member) {
+        return ClientKey.of(member.profile().user(), member.id());
+    }
+}

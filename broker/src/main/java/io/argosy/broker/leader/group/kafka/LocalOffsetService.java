@@ -1,0 +1,113 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.group.ConsumerGroupRegistry;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.ProgressLog;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.server.session.ClientKey;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Executes the parts of Kafka consumers' requests that concern this broker group's topics, whichever broker group
+ * coordinates their consumer group. Event loop only.
+ */
+record LocalOffsetService(
+        ProgressLog progress,
+        GroupOffsets groupOffsets,
+        KafkaMembership members,
+        ConsumerGroupRegistry registry,
+        ClientRegistry clients) {
+
+    /** Throws unless the caller may use the topics, and create the consumer group if necessary. */
+    void admitTopics(Caller caller, String group, Collection<String> topics) {
+        groupOffsets.access().authorizeValidGroup(caller, group);
+        registry.admit(caller, ConsumerKind.KAFKA, group, topics);
+    }
+
+    void commit(
+            Caller caller,
+            String group,
+            Optional<String> memberId,
+            Map<QueueName, CommittedOffset> offsets,
+            Completion<Map<QueueName, BrokerError>> completion) {
+        GroupOffsets.CheckedCommit commit = admitOffsets(caller, group, memberId, offsets);
+        progress.commit(commit.offsets(), completion, () -> completion.complete(commit.errors()));
+    }
+
+    /** Checks the offsets of a transaction, and passes them on when earlier changes are applied. */
+    void stage(
+            Caller caller,
+            String group,
+            Optional<String> memberId,
+            Map<QueueName, CommittedOffset> offsets,
+            GroupCompletion<?> completion,
+            Consumer<GroupOffsets.CheckedCommit> action) {
+        var errors = groupOffsets.transactionErrors(caller, Use.ACKNOWLEDGE, offsets.keySet());
+        Map<QueueName, CommittedOffset> local = new LinkedHashMap<>(offsets);
+        local.keySet().removeAll(errors.keySet());
+        GroupOffsets.CheckedCommit commit = admitOffsets(caller, group, memberId, local);
+        commit.errors().putAll(errors);
+        progress.chargeCommit(caller, group, local);
+        progress.unloadPositions(commit.offsets().keySet());
+        progress.onCommit(earlier -> {
+            if (earlier.isDone()) {
+                action.accept(commit);
+            } else {
+                earlier.failRequest(completion);
+            }
+        });
+    }
+
+    private GroupOffsets.CheckedCommit admitOffsets(
+            Caller caller, String group, Optional<String> memberId, Map<QueueName, CommittedOffset> offsets) {
+        GroupOffsets.CheckedCommit commit = groupOffsets.check(caller, group, offsets);
+        if (!members.topicsOf(group).containsAll(commit.topics())) {
+            try {
+                admitTopics(caller, group, commit.topics());
+            } catch (GroupError conflict) {
+                // Kafka's clients do not expect the error of a join in the response to a commit.
+                throw new GroupError(GroupError.Reason.UNKNOWN_MEMBER, conflict.text());
+            }
+        }
+        memberId.ifPresent(
+                id -> clients.recordReceived(ClientKey.of(caller.identity(), id), countConsumed(commit.offsets())));
+        return commit;
+    }
+
+    private int countConsumed(Map<GroupQueueKey, CommittedOffset> offsets) {
+        long count = 0;
+        for (var entry : offsets.entrySet()) {
+            long offset = Math.max(0, entry.getValue().offset());
+            long before = groupOffsets.table().pullOffset(entry.getKey()).orElse(offset);
+            count += Math.min(Integer.MAX_VALUE - count, Math.max(0, offset - before));
+        }
+        return (int) count;
+    }
+
+    void lookUp(Caller caller, String group, Optional<Set<QueueName>> queues, Completion<Offsets> completion) {
+        // A client expects to see a commit that it has sent before, even if it has not waited for the response.
+        progress.onCommit(outcome -> {
+            if (outcome.isDone()) {
+                Runnable lookUp = () -> groupOffsets.lookUp(caller, group, queues, completion);
+                progress.runAfterLeadershipConfirmed(completion, lookUp);
+            } else {
+                outcome.failRequest(completion);
+            }
+        });
+    }
+}

@@ -1,0 +1,142 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ConsumerOffsetApi;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
+import io.argosy.broker.api.PullByOffsetApi.PullMode;
+import io.argosy.broker.api.PullByOffsetApi.PullRequest;
+import io.argosy.broker.api.PullByOffsetApi.PullResult;
+import io.argosy.broker.api.RawFilterExpression;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.session.ClientActivityListener.TopicSubscription;
+import io.argosy.server.session.ClientKind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.rocketmq.client.java.impl.Client;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A second consumer arrives while a first one reads the same topic for the same consumer group. */
+final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
+
+    enum Result {
+        READS,
+        GETS_NOTHING,
+        MUST_RETRY,
+        REJECTED
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // first, second, before a failover and once the first has reconnected, in between
+        "KAFKA,    KAFKA,    READS,        READS",
+        "KAFKA,    REMOTING, REJECTED,     REJECTED",
+        "KAFKA,    PULL,     REJECTED,     REJECTED",
+        "KAFKA,    LEASE,    REJECTED,     REJECTED",
+        "REMOTING, KAFKA,    REJECTED,     MUST_RETRY",
+        "REMOTING, REMOTING, READS,        READS",
+        "REMOTING, PULL,     READS,        READS",
+        "REMOTING, LEASE,    GETS_NOTHING, READS",
+        "PULL,     KAFKA,    REJECTED,     MUST_RETRY",
+        "PULL,     REMOTING, READS,        READS",
+        "PULL,     PULL,     READS,        READS",
+        "PULL,     LEASE,    READS,        READS",
+        "LEASE,    KAFKA,    REJECTED,     MUST_RETRY",
+        "LEASE,    REMOTING, READS,        READS",
+        "LEASE,    PULL,     READS,        READS",
+        "LEASE,    LEASE,    READS,        READS"
+    })
+    void firstKindDecidesWhetherTheSecondMayRead(
+            ConsumerKind first, ConsumerKind second, Result whileConnected, Result beforeReconnection) {
+        connect(first);
+        storeProgress(first);
+        assertThat(read(second)).as("before the failover").isEqualTo(whileConnected);
+
+        ClientRegistry formerClients = clients;
+        failOver();
+        assertThat(read(second)).as("before the first has reconnected").isEqualTo(beforeReconnection);
+
+        connect(first);
+        assertThat(read(second)).as("after the first has reconnected").isEqualTo(whileConnected);
+
+        // The fixture checks that all memory is free in the end.
+        loop.advance(ClientRegistry.EXPIRY);
+        List.of(formerClients, clients).forEach(ClientRegistry::expire);
+    }
+
+    /** Kafka members are in the log, so they need not reconnect. */
+    private void connect(ConsumerKind kind) {
+        if (kind == ConsumerKind.KAFKA) {
+            return;
+        }
+        clients.onActivity("first", kind == ConsumerKind.LEASE ? ClientKind.PUSH_CONSUMER : ClientKind.PULL_CONSUMER, "g");
+        clients.onSubscriptions("first", List.of(new TopicSubscription("orders", false, "*")));
+        if (kind == ConsumerKind.REMOTING) {
+            var request = new WatchRequest(
+                    "g", "first", "1", List.of(), List.of("orders"), List.of(), ConsumerMode.getDefaultInstance(), 1, "", Duration.ZERO, "");
+            remoting.watch(client("first", ""), request, new Reply<>());
+            timers.advance(Duration.ZERO);
+        }
+        consumeService.groups().replicateConsumeModes();
+    }
+
+    private void storeProgress(ConsumerKind kind) {
+        switch (kind) {
+            case KAFKA -> stabilize(new Client("first"));
+            case LEASE -> acknowledge(receiveOne().messages().get(0));
+            case REMOTING, PULL -> {
+                var queue = new ConsumerOffsetApi.GroupQueue("g", QUEUE, kind == ConsumerKind.REMOTING);
+                consumeService.offsets().commit(client("first", ""), queue, 1, new Reply<>());
+                loop.runUntilIdle();
+            }
+        }
+    }
+
+    private Result read(ConsumerKind kind) {
+        return switch (kind) {
+            case KAFKA -> join();
+            case REMOTING -> pull(PullMode.REMOTING_CONSUMER);
+            case PULL -> pull(PullMode.CONSUMER);
+            case LEASE ->
+                Map.of(Code.OK, Result.READS, Code.MESSAGE_NOT_FOUND, Result.GETS_NOTHING, Code.FORBIDDEN, Result.REJECTED)
+                        .get(receiveOne().receiveStatusCode());
+        };
+    }
+
+    private Result join() {
+        // An admitted member waits for the others to join again.
+        return Map.<Object, Result>of(
+                        OK, Result.READS,
+                        WAITING, Result.READS,
+                        ErrorCode.HA_NOT_AVAILABLE, Result.MUST_RETRY,
+                        GroupError.Reason.INCOMPATIBLE_PROTOCOL, Result.REJECTED)
+                .get(new Client("second").join().outcome);
+    }
+
+    private Result pull(PullMode mode) {
+        var request = new PullRequest("g", QUEUE, 0, RawFilterExpression.ALL, 1, Duration.ZERO, mode);
+        try {
+            Reply<PullResult> reply = call((context, done) -> consumeService.pulls().pull(context, request, done));
+            return reply.result().messages().isEmpty() ? Result.GETS_NOTHING : Result.READS;
+        } catch (BrokerError error) {
+            assertThat(error.code()).isEqualTo(ErrorCode.FORBIDDEN);
+            return Result.REJECTED;
+        }
+    }
+
+    private ConsumingFixture.Sink receiveOne() {
+        var sink = receiveFrom("orders", client("grpc-java"), ConsumingFixture.receiveRequest("g").setBatchSize(1));
+        if (!sink.hasResponse()) {
+            advanceTime(5);
+        }
+        return sink;
+    }
+}
