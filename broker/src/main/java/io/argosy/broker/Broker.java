@@ -190,8 +190,10 @@ public final class Broker implements AutoCloseable {
                         .orElse(0L),
                 (group, queues) -> RetryCounts.of(state, group, queues),
                 leader.clients()::groupsWithInvalidFilter,
-                (group, topicId) ->
-                        leader.consumeService().inspector().backoff(group, topicId).isPresent(),
+                (group, topicId) -> leader.consumeService()
+                        .inspector()
+                        .backoff(group, topicId)
+                        .isPresent(),
                 replica.context.clock)));
         replica.serverMetrics.beforeScrape(metrics.registerUnreadMessages(
                 new UnreadMessageMetrics.Sources(topics, leader.deletionMonitor(), leader::topicsAtRisk)));

@@ -117,7 +117,7 @@ class BrokerArchitectureTest {
                         "leader.leases",
                         "leader.deadletter",
                         "leader.group.kafka",
- "leader.group.pull",
+                        "leader.group.pull",
                         "leader.transaction",
                         "state.command"))
                 .orShould()

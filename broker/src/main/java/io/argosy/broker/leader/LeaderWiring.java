@@ -210,8 +210,14 @@ public final class LeaderWiring {
                                 state.features()::isOn,
                                 dependencies.topicDefaults.retention(),
                                 clock),
-                        new ConsumeService.Collaborators(state, clients, remotingGroupCoordinator.registry(), this::gate, dependencies.autoCreateGuard::placements, this::brokerGroups),
- ConsumeConfig.DEFAULT.withAutoCreateTopics(
+                        new ConsumeService.Collaborators(
+                                state,
+                                clients,
+                                remotingGroupCoordinator.registry(),
+                                this::gate,
+                                dependencies.autoCreateGuard::placements,
+                                this::brokerGroups),
+                        ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
                         new QueueReader(
@@ -224,7 +230,14 @@ public final class LeaderWiring {
         state.consumerGroups().setReadByKafka(consumerGroups::isReadByKafka);
         noEffectExplainer = new NoEffectCommandExplainer(consumerGroups, clients, state.consumerGroups());
         transactionCoordinator = new ProducerTransactionCoordinator(
-                service.kafka(), proposer, leadership, topicAccess, clock, state.transactions(), state.features(), dependencies.randomLongs);
+                service.kafka(),
+                proposer,
+                leadership,
+                topicAccess,
+                clock,
+                state.transactions(),
+                state.features(),
+                dependencies.randomLongs);
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,
                 state.consumerGroups(),

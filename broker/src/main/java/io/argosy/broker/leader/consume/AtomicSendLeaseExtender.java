@@ -47,8 +47,7 @@ record AtomicSendLeaseExtender(ConsumeContext shared) implements AtomicAckClaime
             for (ConsumedMessage input : inputs) {
                 Source source = new Source(
                         shared.dependencies().topicAccess().authorizeGroup(context, input.group()),
-                        shared
-                                .dependencies()
+                        shared.dependencies()
                                 .topicAccess()
                                 .requireAuthorizedTopic(context, Use.ACKNOWLEDGE, input.topic()));
                 byPlace.computeIfAbsent(source, each -> new ArrayList<>())
@@ -70,8 +69,7 @@ record AtomicSendLeaseExtender(ConsumeContext shared) implements AtomicAckClaime
         Deque<SourceHandles> parts = new ArrayDeque<>();
         byPlace.forEach((source, handles) -> parts.add(new SourceHandles(source, handles)));
         Runnable notLeader = () -> callback.accept(new Claim.NotLeader());
-        shared
-                .term()
+        shared.term()
                 .executeAsLeader(() -> extendLeases(parts, new ArrayList<>(), context, callback, notLeader), notLeader);
     }
 
@@ -86,8 +84,7 @@ record AtomicSendLeaseExtender(ConsumeContext shared) implements AtomicAckClaime
             return;
         }
         SourceHandles part = parts.removeFirst();
-        shared
-                .term()
+        shared.term()
                 .withSubscription(
                         part.source.group,
                         part.source.topic,

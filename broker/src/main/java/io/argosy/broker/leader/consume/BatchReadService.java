@@ -29,9 +29,14 @@ final class BatchReadService implements BatchReader {
     private final ReplicatedState state;
     private final BatchLoader loader;
 
-    BatchReadService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuard, ClientRegistry clients, ReplicatedState state, BatchLoader loader) {
+    BatchReadService(
+            ConsumeContext shared,
+            RecreatedTopicOffsetGuard offsetGuard,
+            ClientRegistry clients,
+            ReplicatedState state,
+            BatchLoader loader) {
         this.shared = shared;
- this.offsetGuard = offsetGuard;
+        this.offsetGuard = offsetGuard;
         this.clients = clients;
         this.state = state;
         this.loader = loader;
@@ -73,8 +78,7 @@ final class BatchReadService implements BatchReader {
                         "topic " + clientTopic + " has no queue " + Integer.toUnsignedString(queue.queueId())
                                 + ", it has " + topic.queueCount());
             }
-            ClientPosition position =
-                    offsetGuard.clientPosition(caller, topic, queue.queueId(), false);
+            ClientPosition position = offsetGuard.clientPosition(caller, topic, queue.queueId(), false);
             return new QueueCursor(
                     BatchReadService.this,
                     this,
@@ -112,8 +116,7 @@ final class BatchReadService implements BatchReader {
             position.recordRead(offset, offset);
             // Only the leader rejects an offset past the end of the queue, because a follower may simply not have
             // applied the newest messages yet.
-            boolean leading =
-                    reader.shared.dependencies().leadership().view().isLeader();
+            boolean leading = reader.shared.dependencies().leadership().view().isLeader();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
                 return offsetOutOfRangeResult(bounds);
             }

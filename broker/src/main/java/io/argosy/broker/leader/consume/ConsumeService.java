@@ -145,7 +145,7 @@ public final class ConsumeService implements AutoCloseable {
                 leases.logWrites());
 
         var progress = new ProgressLog(leases, term);
-        var members = new KafkaMembership(progress, collaborators.clients);
+        var members = new KafkaMembership(progress, collaborators.clients, records);
         var groups = new ConsumerGroupRegistry(
                 progress, dependencies.topicAccess, collaborators.clients, members, collaborators.remoting, records);
         var groupOffsets = new GroupOffsets(
@@ -237,7 +237,12 @@ public final class ConsumeService implements AutoCloseable {
      * @param loop an event loop that is not started yet; {@link #close} closes it
      */
     public static ConsumeService start(
-            Dependencies dependencies, Collaborators collaborators, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
+            Dependencies dependencies,
+            Collaborators collaborators,
+            ConsumeConfig config,
+            QueueIndex index,
+            QueueReader reader,
+            EventLoop loop) {
         ConsumeService consumeService =
                 new ConsumeService(dependencies, collaborators, config, QueueMessageSource.of(index, reader), loop);
         index.addAppendListener(consumeService::onAppended);

@@ -57,7 +57,8 @@ public final class ConsumerGroupAdmin {
 
     /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
     public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> callback) {
-        deleteOrRestoreGroup(group, nonce -> new DeleteConsumerGroup(context.clock().millis(), group, nonce, untilMillis), callback);
+        deleteOrRestoreGroup(
+                group, nonce -> new DeleteConsumerGroup(context.clock().millis(), group, nonce, untilMillis), callback);
     }
 
     /**
@@ -103,8 +104,7 @@ public final class ConsumerGroupAdmin {
             term.onGroupDeleted(group);
             callback.accept(outcome);
         };
-        context
-                .proposer()
+        context.proposer()
                 .propose(command, Object.class, outcome -> context.loop().execute(() -> onOutcome.accept(outcome)));
     }
 
@@ -114,7 +114,9 @@ public final class ConsumerGroupAdmin {
      */
     public void deleteOffsets(String group, int topicId, Consumer<Outcome<?>> callback) {
         deleteOffsets(
-                new GroupTopicKey(group, topicId), new DeleteTopicProgress(context.clock().millis(), group, topicId), callback);
+                new GroupTopicKey(group, topicId),
+                new DeleteTopicProgress(context.clock().millis(), group, topicId),
+                callback);
     }
 
     /** Like {@link #deleteOffsets}, but only hides the offsets of some queues from Kafka consumers. Thread-safe. */

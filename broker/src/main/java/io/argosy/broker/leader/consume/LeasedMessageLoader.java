@@ -152,9 +152,9 @@ final class LeasedMessageLoader {
             boolean isLost = stored instanceof StoredMessage message && message.isLost();
             if ((stored.offset() > expected || isLost) && expected < slice.firstOffset() + slice.count()) {
                 int queueId = slice.queue().key.queueId();
- List<OffsetInterval> next = queueMessages.gaps(topicId, queueId, expected);
- gaps = next.isEmpty() ? Optional.empty() : Optional.of(new Gaps(queueId, next));
- return !next.isEmpty() && next.get(0).from() < slice.firstOffset() + slice.count();
+                List<OffsetInterval> next = queueMessages.gaps(topicId, queueId, expected);
+                gaps = next.isEmpty() ? Optional.empty() : Optional.of(new Gaps(queueId, next));
+                return !next.isEmpty() && next.get(0).from() < slice.firstOffset() + slice.count();
             }
             expected = stored.offset() + stored.count();
         }

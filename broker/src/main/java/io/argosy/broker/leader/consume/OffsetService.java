@@ -28,16 +28,23 @@ import java.util.OptionalLong;
  * Implements {@link ConsumerOffsetApi}. A request is validated on the calling thread. Offset commits then run on a
  * single event loop thread, which determines their order.
  */
-record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuard, RestoredOffsetGuard restoreGuard, RemotingGroupRegistry remotingGroups, StartOffsetResolver startOffsets) implements ConsumerOffsetApi {
+record OffsetService(
+        ConsumeContext shared,
+        RecreatedTopicOffsetGuard offsetGuard,
+        RestoredOffsetGuard restoreGuard,
+        RemotingGroupRegistry remotingGroups,
+        StartOffsetResolver startOffsets)
+        implements ConsumerOffsetApi {
 
     @Override
     public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
         GroupQueueKey queue = authorize(context, target);
         ConsumeValidator.validateOffset(offset);
         ConsumerKind kind = target.usesRemotingProtocol() ? ConsumerKind.REMOTING : ConsumerKind.PULL;
- shared.groups().admit(context, kind, queue.group(), List.of(target.queue().topic()));
-        RecreatedTopicOffsetGuard.ClientPosition reader = offsetGuard
-                .clientPosition(context, topicOf(queue), queue.queueId(), target.usesRemotingProtocol());
+        shared.groups()
+                .admit(context, kind, queue.group(), List.of(target.queue().topic()));
+        RecreatedTopicOffsetGuard.ClientPosition reader =
+                offsetGuard.clientPosition(context, topicOf(queue), queue.queueId(), target.usesRemotingProtocol());
         if (reader.isStaleCommit(offset)) {
             commitStartOfRecreatedTopic(queue, completion);
             return;
@@ -46,19 +53,16 @@ record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuar
             restoreGuard.admitCommit(context, queue, offset);
         }
         reader.onCommitted(offset);
-        long before =
-                shared.dependencies().groupTable().pullOffset(queue).orElse(offset);
+        long before = shared.dependencies().groupTable().pullOffset(queue).orElse(offset);
         Optional<ProgressChange> remotingChange = target.usesRemotingProtocol()
-                ? Optional.of(progressChangeForRemotingCommit(
-                        queue, remotingGroups.commit(context, queue, offset)))
+                ? Optional.of(progressChangeForRemotingCommit(queue, remotingGroups.commit(context, queue, offset)))
                 : Optional.empty();
         shared.progress().runAsLeader(completion, () -> {
             shared.progress()
                     .chargeCommit(context, queue.group(), Map.of(target.queue(), new CommittedOffset(offset, "")));
             propose(queue, remotingChange.orElseGet(() -> progressChangeForPullCommit(queue, offset)), completion);
         });
-        shared.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int)
-                Math.max(0, offset - before));
+        shared.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int) Math.max(0, offset - before));
     }
 
     /** Replaces a commit meant for the deleted topic with offset 0, unless the new topic already has a commit. */
@@ -66,8 +70,8 @@ record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuar
         if (shared.dependencies().groupTable().copyProgress(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);
         } else {
-            shared.progress().runAsLeader(
-                    completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
+            shared.progress()
+                    .runAsLeader(completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
         }
     }
 
@@ -116,8 +120,7 @@ record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuar
         }
         shared.replicator().enqueue(queue, change);
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
-        if (!(change instanceof ProgressChange.PullCommitted)
-                && shared.term().isLoaded(key)) {
+        if (!(change instanceof ProgressChange.PullCommitted) && shared.term().isLoaded(key)) {
             // Reload the consumer group's in-memory delivery state. Members that acknowledge single messages then also
             // continue at the committed offset.
             shared.term().reopen(key);
@@ -130,15 +133,13 @@ record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuar
         GroupQueueKey queue = authorize(context, target);
         TopicView topic = topicOf(queue);
         if (target.usesRemotingProtocol()) {
-            offsetGuard
-                    .clientPosition(context, topic, queue.queueId(), true)
-                    .clear();
+            offsetGuard.clientPosition(context, topic, queue.queueId(), true).clear();
         }
         Runnable respond = () -> respondWithOffset(context, queue, target.usesRemotingProtocol(), completion);
-        shared.progress().runAfterLeadershipConfirmed(
-                completion,
-                () -> startOffsets
-                        .commitIfStartingAtLatest(queue.group(), topic, completion, respond));
+        shared.progress()
+                .runAfterLeadershipConfirmed(
+                        completion,
+                        () -> startOffsets.commitIfStartingAtLatest(queue.group(), topic, completion, respond));
     }
 
     private void respondWithOffset(
@@ -157,9 +158,7 @@ record OffsetService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuar
             offset = startOffsets.earliestStartOffset(queue);
         }
         if (offset.isPresent()) {
-            long resumeOffset = remotingGroups
-                    .onOffsetQuery(context, queue)
-                    .orElse(0);
+            long resumeOffset = remotingGroups.onOffsetQuery(context, queue).orElse(0);
             long reported = Math.max(offset.getAsLong(), resumeOffset);
             restoreGuard.onOffsetReported(context, queue.topicId(), queue.queueId(), reported);
             completion.complete(reported);

@@ -55,11 +55,15 @@ final class PullService implements PullByOffsetApi {
     private final RemotingGroupRegistry remotingGroups;
     private final Map<QueueKey, Set<PendingPull>> pullsByQueue = new HashMap<>();
 
-    PullService(ConsumeContext shared, RecreatedTopicOffsetGuard offsetGuard, RestoredOffsetGuard restoreGuard, RemotingGroupRegistry remotingGroups) {
- this.shared = shared;
- this.offsetGuard = offsetGuard;
- this.restoreGuard = restoreGuard;
- this.remotingGroups = remotingGroups;
+    PullService(
+            ConsumeContext shared,
+            RecreatedTopicOffsetGuard offsetGuard,
+            RestoredOffsetGuard restoreGuard,
+            RemotingGroupRegistry remotingGroups) {
+        this.shared = shared;
+        this.offsetGuard = offsetGuard;
+        this.restoreGuard = restoreGuard;
+        this.remotingGroups = remotingGroups;
     }
 
     @Override
@@ -151,12 +155,11 @@ final class PullService implements PullByOffsetApi {
             this.requestedOffset = ConsumeValidator.validateOffset(request.offset());
             this.nextOffset = requestedOffset;
             this.clientPosition = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolConsumerGroup(group)
-                    ? Optional.of(
-                            offsetGuard.clientPosition(context, topic, queueId, usesRemotingProtocol))
+                    ? Optional.of(offsetGuard.clientPosition(context, topic, queueId, usesRemotingProtocol))
                     : Optional.empty();
             if (clientPosition.isPresent()) {
                 ConsumerKind kind = usesRemotingProtocol ? ConsumerKind.REMOTING : ConsumerKind.PULL;
- shared.groups().admit(context, kind, group, List.of(topic.name()));
+                shared.groups().admit(context, kind, group, List.of(topic.name()));
             }
             this.messagesMax = Math.max(1, Math.min(request.messagesMax(), ReadLimits.MESSAGES_MAX));
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
@@ -234,8 +237,7 @@ final class PullService implements PullByOffsetApi {
                 shared.loop().execute(this::awaitMemory);
             } else {
                 CompletableFuture<Void> unused = scanQueue(stable)
-                        .thenAcceptAsync(
-                                this::onScanned, shared.dependencies().workers())
+                        .thenAcceptAsync(this::onScanned, shared.dependencies().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
                                 onFailure(failure);
@@ -246,7 +248,8 @@ final class PullService implements PullByOffsetApi {
 
         private OptionalLong offsetAfterRestore() {
             return usesRemotingProtocol && clientPosition.isPresent()
-                    ? restoreGuard.admitPull(context, new GroupQueueKey(group, topic.topicId(), queueId), requestedOffset)
+                    ? restoreGuard.admitPull(
+                            context, new GroupQueueKey(group, topic.topicId(), queueId), requestedOffset)
                     : OptionalLong.empty();
         }
 
@@ -273,16 +276,16 @@ final class PullService implements PullByOffsetApi {
         }
 
         private CompletableFuture<ScanResult> scanQueue(long max) {
-            MessageFilter applied = usesRemotingProtocol
-                    ? remotingGroups.filterOfPull(context, group, topic.name(), filter)
-                    : filter;
+            MessageFilter applied =
+                    usesRemotingProtocol ? remotingGroups.filterOfPull(context, group, topic.name(), filter) : filter;
             long bytesMax = memory.loadBytesMax();
             if (!applied.matchesAll()) {
-                return shared.progress().context().scanner()
+                return shared.progress()
+                        .context()
+                        .scanner()
                         .scanQueue(topic.topicId(), queueId, applied, nextOffset, max, messagesMax, bytesMax);
             }
-            return shared
-                    .queueMessages()
+            return shared.queueMessages()
                     .read(topic.topicId(), queueId, nextOffset, messagesMax, bytesMax)
                     .thenApply(messages -> new ScanResult(
                             messages.isEmpty()
@@ -328,8 +331,7 @@ final class PullService implements PullByOffsetApi {
                         DeliveryMetadata.forPull(localName, queueId, message.offset(), message.timestampMillis())));
             }
             if (usesRemotingProtocol) {
-                remotingGroups
-                        .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
+                remotingGroups.onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
             }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
             completion.complete(new PullResult(delivered, scan.endOffset(), Optional.empty()));

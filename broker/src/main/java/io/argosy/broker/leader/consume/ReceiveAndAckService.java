@@ -38,7 +38,12 @@ import java.util.function.Function;
  * acknowledgement or lease change completes once it is committed in the Raft log. Receive requests are delegated to
  * {@link ReceiveOperation}.
  */
-record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWaiters, DeliveryLeadershipCheck leadershipCheck, DeadLetterMover deadLetters, Function<String, List<TopicQueues>> otherQueues)
+record ReceiveAndAckService(
+        ConsumeContext shared,
+        MissingTopicWaiters topicWaiters,
+        DeliveryLeadershipCheck leadershipCheck,
+        DeadLetterMover deadLetters,
+        Function<String, List<TopicQueues>> otherQueues)
         implements ReceiveAndAckApi {
 
     /** How long a message stays hidden from consumers while it is being moved to the dead-letter queue. */
@@ -66,8 +71,11 @@ record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWait
     public void receive(CallContext context, ReceiveRequest request, Completion<Delivery> completion) {
         shared.enableAppendNotifications();
         try {
-            shared.progress().runAsLeader(
-                    completion, new ReceiveOperation(shared, leadershipCheck, otherQueues, request, context, completion)::start);
+            shared.progress()
+                    .runAsLeader(
+                            completion,
+                            new ReceiveOperation(shared, leadershipCheck, otherQueues, request, context, completion)
+                                    ::start);
         } catch (BrokerError error) {
             String topic = request.source().topic();
             if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !topicWaiters.canBeAutoCreated(topic)) {
@@ -82,12 +90,7 @@ record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWait
                     request,
                     completion);
             loop.execute(() -> topicWaiters.await(
-                    topic,
-                    request.source().group(),
-                    shared.longPollSlots(context),
-                    untilNanos,
-                    completion,
-                    again));
+                    topic, request.source().group(), shared.longPollSlots(context), untilNanos, completion, again));
         }
     }
 
@@ -174,19 +177,18 @@ record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWait
 
     private void chargeLeaseChanges(CallContext context, ActiveSubscription subscription, long count, String texts) {
         long bytes = LogWriteMeter.entryBytes(subscription.key.group() + texts) + count * LogWriteMeter.CHANGE_BYTES;
-        shared
-                .dependencies()
+        shared.dependencies()
                 .topicAccess()
                 .logWrites()
                 .charge(context.identity().user(), LogWriteMeter.Kind.PROGRESS, bytes);
     }
 
     private void withSubscription(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
-        shared.progress().runAsLeader(
-                completion,
-                () -> shared
-                        .term()
-                        .withSubscription(target.group, target.topic, action, completion::notLeader));
+        shared.progress()
+                .runAsLeader(
+                        completion,
+                        () -> shared.term()
+                                .withSubscription(target.group, target.topic, action, completion::notLeader));
     }
 
     private void ack(List<AckRange> ranges, ActiveSubscription subscription, Completion<BitSet> completion) {
@@ -297,16 +299,13 @@ record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWait
 
     /** Required before treating a receipt handle as invalid, because a newer leader may have issued it. */
     private void afterLeadershipConfirmed(Runnable callback, PendingRequest completion) {
-        CompletableFuture<Void> unused = shared
-                .term()
-                .leadershipConfirmation()
-                .whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        callback.run();
-                    } else {
-                        completion.notLeader();
-                    }
-                });
+        CompletableFuture<Void> unused = shared.term().leadershipConfirmation().whenComplete((done, failure) -> {
+            if (failure == null) {
+                callback.run();
+            } else {
+                completion.notLeader();
+            }
+        });
     }
 
     /**
@@ -331,8 +330,7 @@ record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWait
             // delivery to that group is already slowed down.
             invisibleMillis = subscription.backoff.isActive() || subscription.subscription.leases.isLastAttempt(handle)
                     ? 0
-                    : shared
-                            .deliverySettings()
+                    : shared.deliverySettings()
                             .retryDelayMillis(
                                     subscription.key.group(),
                                     handle.attempt(),
@@ -376,9 +374,8 @@ record ReceiveAndAckService(ConsumeContext shared, MissingTopicWaiters topicWait
                 }
             };
             String reason = "given up by its consumer";
-            deadLetters
-                    .add(new MoveRequest(
-                            subscription, queue, handle.offset(), lease, reason, MoveMode.TO_DLQ_WITH_RETRY, done));
+            deadLetters.add(new MoveRequest(
+                    subscription, queue, handle.offset(), lease, reason, MoveMode.TO_DLQ_WITH_RETRY, done));
         });
     }
 

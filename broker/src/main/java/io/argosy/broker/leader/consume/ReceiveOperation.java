@@ -102,13 +102,16 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private boolean probe;
 
     /** @throws BrokerError if the request is invalid or not permitted */
-    ReceiveOperation(ConsumeContext shared, DeliveryLeadershipCheck leadershipCheck, Function<String, List<TopicQueues>> otherQueues,
+    ReceiveOperation(
+            ConsumeContext shared,
+            DeliveryLeadershipCheck leadershipCheck,
+            Function<String, List<TopicQueues>> otherQueues,
             ReceiveRequest request,
             CallContext context,
             Completion<Delivery> completion) {
         ConsumeValidator.requireClientId(context);
         this.shared = shared;
- this.leadershipCheck = leadershipCheck;
+        this.leadershipCheck = leadershipCheck;
         this.lastProposalAtArrival = leadershipCheck.lastProposal();
         this.context = context;
         this.completion = completion;
@@ -133,8 +136,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
         // The probe gets no messages at any feature level.
         this.cache = request.cache()
-                .filter(report ->
-                        report.assignment() == CacheReport.PROBE || shared.isOn(Feature.LEASE_ASSIGNMENTS));
+                .filter(report -> report.assignment() == CacheReport.PROBE || shared.isOn(Feature.LEASE_ASSIGNMENTS));
         long arrivalNanos = shared.loop().nanoTime() - context.alreadyWaitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
                 request.waitMax(), context, shared.loop().nanoTime());
@@ -252,8 +254,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         ActiveSubscription opened = activeSubscription.orElseThrow();
         SubscriptionDispatcher subscription = opened.subscription;
         long now = shared.nowMillis();
-        if (shared.deliverySettings().pauseOf(group, now).isPresent()
-                || verdict() == Verdict.WITHHOLD) {
+        if (shared.deliverySettings().pauseOf(group, now).isPresent() || verdict() != Verdict.ADMIT) {
             opened.retrySoon();
             return false;
         }
@@ -317,10 +318,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();
         } else {
             kind = Lease.Kind.PUSH;
-            leaseMillis = shared
-                    .deliverySettings()
-                    .ackTimeout(group, topic.isFifo())
-                    .toMillis();
+            leaseMillis =
+                    shared.deliverySettings().ackTimeout(group, topic.isFifo()).toMillis();
         }
         long nonce = shared.term().nextUniqueLeaseNonce();
         // Each lease (record of a delivered message) stores a key that identifies the receive request. The key 0 is
@@ -475,8 +474,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
-        var loader = new LeasedMessageLoader(
-                shared.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
+        var loader = new LeasedMessageLoader(shared.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
         // Inside a stage, a read that throws also reaches onDeliveryFailed.
         CompletableFuture<LeasedMessageLoader> loading =
                 CompletableFuture.completedFuture(loader).thenCompose(LeasedMessageLoader::load);
@@ -605,9 +603,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             }
         }
         Optional<LeasedMessageLoader.Gaps> gaps = loading.flatMap(LeasedMessageLoader::gaps);
- if (gaps.isPresent()) {
- lost = true;
- opened.subscription.leases.skipGaps(gaps.get().queueId(), gaps.get().intervals());
+        if (gaps.isPresent()) {
+            lost = true;
+            opened.subscription.leases.skipGaps(gaps.get().queueId(), gaps.get().intervals());
         }
         if (!answered && !completion.isCancelled()) {
             if (loading.filter(LeasedMessageLoader::memoryExhausted).isPresent()) {

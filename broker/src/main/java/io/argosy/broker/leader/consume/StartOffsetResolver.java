@@ -132,11 +132,14 @@ public final class StartOffsetResolver {
                     .topics()
                     .topic(name)
                     .filter(topic -> !shared.dependencies().groupTable().hasPosition(group, topic.topicId())
-                            && shared.groups().verdict(ConsumerKind.LEASE, group, name) != Verdict.REJECT)
+                            && shared.groups().verdict(ConsumerKind.LEASE, group, name) == Verdict.ADMIT)
                     .ifPresent(topic -> {
                         shared.enableAppendNotifications();
-                        shared.term().executeAsLeader(
-                                () -> shared.term().withSubscription(group, topic, subscription -> {}, () -> {}), () -> {});
+                        shared.term()
+                                .executeAsLeader(
+                                        () -> shared.term()
+                                                .withSubscription(group, topic, subscription -> {}, () -> {}),
+                                        () -> {});
                     });
         }
     }

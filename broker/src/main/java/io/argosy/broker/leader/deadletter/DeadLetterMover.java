@@ -144,8 +144,9 @@ public final class DeadLetterMover {
     private long lastLogNanos;
 
     /** @param gate keeps messages from being moved to a dead-letter queue that rejects sends */
-    public DeadLetterMover(LeaseContext leases, LeaderSubscriptions term, Duration retention, Supplier<WriteGate> gate) {
- this.gate = gate;
+    public DeadLetterMover(
+            LeaseContext leases, LeaderSubscriptions term, Duration retention, Supplier<WriteGate> gate) {
+        this.gate = gate;
         this.leases = leases;
         this.term = term;
         this.retention = retention;
@@ -287,8 +288,9 @@ public final class DeadLetterMover {
                                 + ORIGIN_TOPIC + " <> '" + name + "'\"");
                 return;
             }
-            Optional<String> rejection =
-                    move.mode.isRedrive() ? move.guard.problem(topic.get().name()) : gate().rejectionReason(topic.get());
+            Optional<String> rejection = move.mode.isRedrive()
+                    ? move.guard.problem(topic.get().name())
+                    : gate().rejectionReason(topic.get());
             if (rejection.isPresent()) {
                 finishOnLoop(move, rejection.get());
                 return;

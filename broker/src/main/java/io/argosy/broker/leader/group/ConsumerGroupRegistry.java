@@ -106,7 +106,9 @@ public final class ConsumerGroupRegistry {
             }
             takesIdleTopic |= state == ReadState.IDLE;
         }
-        if (kind == ConsumerKind.KAFKA && takesIdleTopic && readers.otherClients().isEmpty()) {
+        if (kind == ConsumerKind.KAFKA
+                && takesIdleTopic
+                && readers.otherClients().isEmpty()) {
             consumeModes.setKafka(caller.identity().user(), group, true);
             consumeModes.setBroadcastMode(caller.identity().user(), group, false);
         }
@@ -121,6 +123,14 @@ public final class ConsumerGroupRegistry {
         String conflict = "consumer group " + group + " reads topic " + topic + " with ";
         String advice = " consumers: stop them first, or use another consumer group";
         return switch (state) {
+            case AWAITING_KAFKA ->
+                topicAccess
+                        .revokedPermission(caller, topic, group)
+                        .orElseGet(() -> new BrokerError(
+                                ErrorCode.HA_NOT_AVAILABLE,
+                                "a leader has changed, and Kafka consumers of consumer group " + group
+                                        + " may still be reading topic " + topic
+                                        + ": try again when their coordinator has reported them"));
             case KAFKA ->
                 topicAccess
                         .revokedPermission(caller, topic, group)
@@ -150,6 +160,9 @@ public final class ConsumerGroupRegistry {
         ReadState stateFor(ConsumerKind kind, String name) {
             if (kafka.isConsuming(group, name)) {
                 return ReadState.KAFKA;
+            }
+            if (kafka.isAwaited(group, name)) {
+                return ReadState.AWAITING_KAFKA;
             }
             if (remoting.isConsuming(group, name)) {
                 return ReadState.REMOTING;
@@ -203,9 +216,13 @@ public final class ConsumerGroupRegistry {
         return consumeModes.reconnectTimeLeft(group);
     }
 
-    /** Returns whether the consumer group has a waiting receive request or Kafka members. Event loop only. */
+    /** Returns whether the consumer group has a waiting receive request, or may have Kafka members. Event loop only. */
     public boolean isInUse(String group) {
-        return progress.subscriptions().hasWaiters(group) || kafka.isInUse(group);
+        return progress.subscriptions().hasWaiters(group) || kafka.isInUse(group) || awaitsKafkaMembers(group);
+    }
+
+    boolean awaitsKafkaMembers(String group) {
+        return kafka.isAwaited(group);
     }
 
     /** Returns whether Kafka members read the topic, or the consumer group was last used by Kafka consumers. */
@@ -224,10 +241,11 @@ public final class ConsumerGroupRegistry {
 
     public void onRemotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
-        RemotingType type = mode.getBroadcasting() ? RemotingType.BROADCAST : mode.getPulling() ? RemotingType.PULL : RemotingType.PUSH;
+        RemotingType type = mode.getBroadcasting()
+                ? RemotingType.BROADCAST
+                : mode.getPulling() ? RemotingType.PULL : RemotingType.PUSH;
         remotingTypes.put(
-                keyOfUser(user, group, caller.clientId()),
-                new DeclaredType(type, admissionCounter.incrementAndGet()));
+                keyOfUser(user, group, caller.clientId()), new DeclaredType(type, admissionCounter.incrementAndGet()));
         consumeModes.setBroadcastMode(user, group, type == RemotingType.BROADCAST);
         consumeModes.onConnected(user, group);
     }

@@ -26,7 +26,6 @@ public final class NoEffectCommandExplainer {
     private final ConsumerGroupRegistry groups;
     private final ClientRegistry clients;
     private final ConsumerGroupTable groupTable;
-    
 
     public NoEffectCommandExplainer(
             ConsumerGroupRegistry groups, ClientRegistry clients, ConsumerGroupTable groupTable) {
@@ -46,6 +45,11 @@ public final class NoEffectCommandExplainer {
 
     /** Returns a "try again later" message if consumers may still be reconnecting after a leader change. */
     public Optional<String> explainConsumersStillReconnecting(String group) {
+        if (groups.awaitsKafkaMembers(group)) {
+            return Optional.of(
+                    "a leader has changed, and the coordinator has not reported the Kafka consumers of group " + group
+                            + " yet: run this command again in a few seconds");
+        }
         return groups.reconnectTimeLeft(group)
                 .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
                         + " may still be reconnecting: run this command again in " + (left.toSeconds() + 1)

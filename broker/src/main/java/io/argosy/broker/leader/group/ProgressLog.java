@@ -41,7 +41,8 @@ public record ProgressLog(LeaseContext context, LeaderSubscriptions subscription
     /** Runs the action on a worker after a leadership confirmation that concurrent requests share. Thread-safe. */
     public void runAfterLeadershipConfirmed(PendingRequest completion, Runnable action) {
         runAsLeader(completion, () -> {
-            CompletableFuture<Void> unused = subscriptions.leadershipConfirmation()
+            CompletableFuture<Void> unused = subscriptions
+                    .leadershipConfirmation()
                     .thenRunAsync(action, context.workers())
                     .whenComplete((done, failure) -> {
                         if (failure != null) {
@@ -89,14 +90,11 @@ public record ProgressLog(LeaseContext context, LeaderSubscriptions subscription
 
     /** Charges a commit to the caller's quota. */
     public void chargeCommit(Caller caller, String group, Map<QueueName, CommittedOffset> offsets) {
-        context
-                .logWrites()
-                .chargeCommit(caller.identity().user(), group, offsets, this::endOffsetOf);
+        context.logWrites().chargeCommit(caller.identity().user(), group, offsets, this::endOffsetOf);
     }
 
     private long endOffsetOf(QueueName queue) {
-        return context
-                .topics()
+        return context.topics()
                 .topic(queue.topic())
                 .filter(topic -> topic.hasQueue(queue.queueId()))
                 .map(topic -> context.queueMessages().maxOffset(topic.topicId(), queue.queueId()))
@@ -128,9 +126,8 @@ public record ProgressLog(LeaseContext context, LeaderSubscriptions subscription
         if (!context.groupTable().hasProgress(group, topicId)
                 && !context.replicator().isOverloaded()) {
             GroupQueueKey queue = new GroupQueueKey(group, topicId, 0);
-            subscriptions
-                    .whenLeading(
-                            () -> context.replicator().enqueue(queue, ProgressChange.Advanced.SUBSCRIBED), () -> {});
+            subscriptions.whenLeading(
+                    () -> context.replicator().enqueue(queue, ProgressChange.Advanced.SUBSCRIBED), () -> {});
         }
     }
 }

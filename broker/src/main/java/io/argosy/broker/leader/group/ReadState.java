@@ -12,6 +12,8 @@ import static io.argosy.broker.leader.group.ReadState.Verdict.WITHHOLD;
 public enum ReadState {
     /** Kafka members subscribe to the topic. */
     KAFKA(ADMIT, REJECT, REJECT, REJECT),
+    /** Kafka members subscribed before a failover, and their coordinator in another broker group has yet to report them. */
+    AWAITING_KAFKA(ADMIT, RETRY, RETRY, RETRY),
     /** Remoting members subscribe to the topic. */
     REMOTING(REJECT, ADMIT, ADMIT, WITHHOLD),
     /** A receive request is waiting, or a RocketMQ or Argosy client subscribes to the topic or may do so. */

@@ -61,17 +61,17 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     public ProducerTransactionCoordinator(
             GroupCoordinator groups,
             CommandProposer proposer,
- LeadershipView leadership,
- TopicAccessChecker topicAccess,
- InstantSource clock,
+            LeadershipView leadership,
+            TopicAccessChecker topicAccess,
+            InstantSource clock,
             ProducerTransactionTable table,
             FeatureLevel features,
             LongSupplier randomLongs) {
         this.groups = groups;
         this.proposer = proposer;
- this.leadership = leadership;
- this.topicAccess = topicAccess;
- this.clock = clock;
+        this.leadership = leadership;
+        this.topicAccess = topicAccess;
+        this.clock = clock;
         this.table = table;
         this.features = features;
         this.randomLongs = randomLongs;
@@ -201,9 +201,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
 
     /** Offsets are charged separately, like those of an ordinary commit. */
     private void propose(Caller caller, TransactionCommand command, Consumer<Outcome<TransactionOutcome>> listener) {
-        topicAccess
-                .logWrites()
-                .chargeTransactionStep(caller.identity().user(), command.transactionalId());
+        topicAccess.logWrites().chargeTransactionStep(caller.identity().user(), command.transactionalId());
         proposer.propose(command, TransactionOutcome.class, listener);
     }
 

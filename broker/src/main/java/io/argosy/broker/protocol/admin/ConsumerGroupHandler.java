@@ -127,7 +127,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
             // before the log records the consumer group. Wait until the writes in flight are applied.
             dependencies
-                    .consumeService().admin()
+                    .consumeService()
+                    .admin()
                     .runAfterProgressApplied(
                             Context.current().wrap(() -> describeGroupAfterProgressApplied(request, call)));
         }
@@ -403,7 +404,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     private void deleteOffsets(String group, String topic, IntPredicate queueIds, AdminCall<ForgetTopicResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
         dependencies
-                .consumeService().admin()
+                .consumeService()
+                .admin()
                 .runAfterProgressApplied(() -> deleteOffsetsAfterProgressApplied(group, topic, queueIds, call));
     }
 

@@ -45,7 +45,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
     private void listLocally(
             ListDeadLettersRequest request, MessageFilter filter, AdminCall<ListDeadLettersResponse> call) {
         dependencies
-                .consumeService().deadLetters()
+                .consumeService()
+                .deadLetters()
                 .listDeadLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
                     if (!page.servedByLeader()) {
                         call.rejectNoLeader();
@@ -178,7 +179,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
             return;
         }
         dependencies
-                .consumeService().deadLetters()
+                .consumeService()
+                .deadLetters()
                 .deadLetter(
                         request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), moved -> {
                             switch (moved.outcome()) {

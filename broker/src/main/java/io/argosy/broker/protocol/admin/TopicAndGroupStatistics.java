@@ -114,8 +114,11 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
 
     private GroupTopicFigures.Builder groupTopicStats(
             String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
-        Optional<BackoffStatus> waiting =
-                dependencies.consumeService().inspector().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
+        Optional<BackoffStatus> waiting = dependencies
+                .consumeService()
+                .inspector()
+                .backoff(group, topic.topicId())
+                .filter(any -> progress.lag() > 0);
         return GroupTopicFigures.newBuilder()
                 .setTopic(topic.name())
                 .setLag(progress.lag())

@@ -228,7 +228,8 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                 return;
             }
             dependencies
-                    .consumeService().admin()
+                    .consumeService()
+                    .admin()
                     .undeleteGroup(
                             request.getId(),
                             name,

@@ -915,8 +915,9 @@ class ConsumeServiceTest {
                         .categoryBytes())
                 .isEqualTo(64 * LeaseTable.BYTES_PER_LEASE);
 
-        f.consumeService.admin().seek(
-                "h", ConsumingFixture.TOPIC_ID, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
+        f.consumeService
+                .admin()
+                .seek("h", ConsumingFixture.TOPIC_ID, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
         f.loop.runUntilIdle();
         assertThat(f.memory
                         .accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES)

@@ -89,14 +89,15 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     ConsumeService consumeService() {
         var topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
- clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
- remoting = new RemotingGroupCoordinator(topicAccess, leadershipOf(leader), timers);
- ConsumeService made = new ConsumeService(
+        clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
+        remoting = new RemotingGroupCoordinator(topicAccess, leadershipOf(leader), timers);
+        ConsumeService made = new ConsumeService(
                 new ConsumeService.Dependencies(
                         leader.raft,
                         leader.proposer,
                         leadershipOf(leader),
-                        leader.topics, topicAccess,
+                        leader.topics,
+                        topicAccess,
                         leader.groupTable,
                         this,
                         "127.0.0.1",
@@ -112,7 +113,14 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         },
                         java.time.Duration.ofDays(3),
                         loop),
-                new ConsumeService.Collaborators(leader.state, clients, remoting.registry(), () -> deadLetterGate, topic -> List.of(), Optional::empty), ConsumeConfig.DEFAULT,
+                new ConsumeService.Collaborators(
+                        leader.state,
+                        clients,
+                        remoting.registry(),
+                        () -> deadLetterGate,
+                        topic -> List.of(),
+                        Optional::empty),
+                ConsumeConfig.DEFAULT,
                 QueueMessageSource.of(
                         leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.queues())),
                 loop);

@@ -77,11 +77,22 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
         if (kind == ConsumerKind.KAFKA) {
             return;
         }
-        clients.onActivity("first", kind == ConsumerKind.LEASE ? ClientKind.PUSH_CONSUMER : ClientKind.PULL_CONSUMER, "g");
+        clients.onActivity(
+                "first", kind == ConsumerKind.LEASE ? ClientKind.PUSH_CONSUMER : ClientKind.PULL_CONSUMER, "g");
         clients.onSubscriptions("first", List.of(new TopicSubscription("orders", false, "*")));
         if (kind == ConsumerKind.REMOTING) {
             var request = new WatchRequest(
-                    "g", "first", "1", List.of(), List.of("orders"), List.of(), ConsumerMode.getDefaultInstance(), 1, "", Duration.ZERO, "");
+                    "g",
+                    "first",
+                    "1",
+                    List.of(),
+                    List.of("orders"),
+                    List.of(),
+                    ConsumerMode.getDefaultInstance(),
+                    1,
+                    "",
+                    Duration.ZERO,
+                    "");
             remoting.watch(client("first", ""), request, new Reply<>());
             timers.advance(Duration.ZERO);
         }
@@ -106,7 +117,13 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
             case REMOTING -> pull(PullMode.REMOTING_CONSUMER);
             case PULL -> pull(PullMode.CONSUMER);
             case LEASE ->
-                Map.of(Code.OK, Result.READS, Code.MESSAGE_NOT_FOUND, Result.GETS_NOTHING, Code.FORBIDDEN, Result.REJECTED)
+                Map.of(
+                                Code.OK,
+                                Result.READS,
+                                Code.MESSAGE_NOT_FOUND,
+                                Result.GETS_NOTHING,
+                                Code.FORBIDDEN,
+                                Result.REJECTED)
                         .get(receiveOne().receiveStatusCode());
         };
     }
@@ -114,17 +131,22 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
     private Result join() {
         // An admitted member waits for the others to join again.
         return Map.<Object, Result>of(
-                        OK, Result.READS,
-                        WAITING, Result.READS,
-                        ErrorCode.HA_NOT_AVAILABLE, Result.MUST_RETRY,
-                        GroupError.Reason.INCOMPATIBLE_PROTOCOL, Result.REJECTED)
+                        OK,
+                        Result.READS,
+                        WAITING,
+                        Result.READS,
+                        ErrorCode.HA_NOT_AVAILABLE,
+                        Result.MUST_RETRY,
+                        GroupError.Reason.INCOMPATIBLE_PROTOCOL,
+                        Result.REJECTED)
                 .get(new Client("second").join().outcome);
     }
 
     private Result pull(PullMode mode) {
         var request = new PullRequest("g", QUEUE, 0, RawFilterExpression.ALL, 1, Duration.ZERO, mode);
         try {
-            Reply<PullResult> reply = call((context, done) -> consumeService.pulls().pull(context, request, done));
+            Reply<PullResult> reply =
+                    call((context, done) -> consumeService.pulls().pull(context, request, done));
             return reply.result().messages().isEmpty() ? Result.GETS_NOTHING : Result.READS;
         } catch (BrokerError error) {
             assertThat(error.code()).isEqualTo(ErrorCode.FORBIDDEN);
@@ -133,7 +155,10 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
     }
 
     private ConsumingFixture.Sink receiveOne() {
-        var sink = receiveFrom("orders", client("grpc-java"), ConsumingFixture.receiveRequest("g").setBatchSize(1));
+        var sink = receiveFrom(
+                "orders",
+                client("grpc-java"),
+                ConsumingFixture.receiveRequest("g").setBatchSize(1));
         if (!sink.hasResponse()) {
             advanceTime(5);
         }

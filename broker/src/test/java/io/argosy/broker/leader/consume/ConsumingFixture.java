@@ -182,7 +182,10 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         },
                         java.time.Duration.ofDays(3),
                         loop),
-                TestCollaborators.of(ReplicatedState.of(new InMemoryStateStore())), config, this, loop);
+                TestCollaborators.of(ReplicatedState.of(new InMemoryStateStore())),
+                config,
+                this,
+                loop);
     }
 
     /** Another process takes over with what is in the store. */

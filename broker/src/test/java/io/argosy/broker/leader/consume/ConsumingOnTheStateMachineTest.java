@@ -192,7 +192,8 @@ class ConsumingOnTheStateMachineTest {
                             feature -> true,
                             Duration.ofDays(3),
                             InstantSource.system()),
-                    TestCollaborators.of(state), ConsumeConfig.DEFAULT,
+                    TestCollaborators.of(state),
+                    ConsumeConfig.DEFAULT,
                     state.queues(),
                     new QueueReader(new MessageLog(raft::log), state.topics(), state.queues()),
                     new ConsumeLoopThread("consume", System::nanoTime, failures::add));

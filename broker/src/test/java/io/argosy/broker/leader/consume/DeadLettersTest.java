@@ -511,7 +511,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
         consumeService.deadLetters().redrive("g", deadLetters, new RedriveOptions(false, nacking), responses::add);
         loop.runUntilIdle();
-        consumeService.deadLetters().redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, nacking), responses::add);
+        consumeService
+                .deadLetters()
+                .redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, nacking), responses::add);
         loop.runUntilIdle();
 
         assertThat(responses).hasSize(2).containsOnly(new RedriveResult(true, 0, "no right to orders"));

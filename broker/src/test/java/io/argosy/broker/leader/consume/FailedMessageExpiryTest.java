@@ -157,7 +157,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
         assertThat(minOffset()).isEqualTo(10);
         assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consumeService.progress().subscriptions().subscriptions()).as("forgotten again").isEmpty();
+        assertThat(consumeService.progress().subscriptions().subscriptions())
+                .as("forgotten again")
+                .isEmpty();
     }
 
     @Test
@@ -178,7 +180,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
         assertThat(minOffset()).isEqualTo(10);
         assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consumeService.progress().subscriptions().subscriptions()).as("forgotten again").isEmpty();
+        assertThat(consumeService.progress().subscriptions().subscriptions())
+                .as("forgotten again")
+                .isEmpty();
     }
 
     @Test

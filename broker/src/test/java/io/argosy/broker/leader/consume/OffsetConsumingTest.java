@@ -341,12 +341,14 @@ class OffsetConsumingTest {
     }
 
     private void resetOffsetTo(ResetMode move, long offset) {
-        leader.consumeService.admin().seek(
-                "g",
-                TOPIC_ID,
-                move,
-                Map.of(0, offset),
-                outcome -> assertThat(outcome.isDone()).isTrue());
+        leader.consumeService
+                .admin()
+                .seek(
+                        "g",
+                        TOPIC_ID,
+                        move,
+                        Map.of(0, offset),
+                        outcome -> assertThat(outcome.isDone()).isTrue());
         leader.loop.runUntilIdle();
     }
 

@@ -295,9 +295,9 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
 
         if (thenDiscard) {
             setDiscard(true);
- } else {
- deadLetterGate = Optional::empty;
- failOver();
+        } else {
+            deadLetterGate = Optional::empty;
+            failOver();
             receive(true);
         }
         advanceTime(2);
@@ -336,7 +336,9 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
                         .messages()))
                 .isEqualTo("x");
 
-        consumeService.deadLetters().redrive("g", MessageFilter.ALL, 10, new RedriveOptions(false, RedriveGuard.NONE), result -> {});
+        consumeService
+                .deadLetters()
+                .redrive("g", MessageFilter.ALL, 10, new RedriveOptions(false, RedriveGuard.NONE), result -> {});
         advanceTime(5);
 
         List<Message> received = receive(true).messages();

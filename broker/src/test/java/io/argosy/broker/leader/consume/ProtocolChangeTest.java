@@ -32,7 +32,9 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     private final Client kafka = new Client("a");
 
     private void seek(int topicId, int queueId) {
-        consumeService.admin().seek("g", topicId, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(queueId, 0L), outcome -> {});
+        consumeService
+                .admin()
+                .seek("g", topicId, ConsumerGroupAdmin.ResetMode.SEEK, Map.of(queueId, 0L), outcome -> {});
         loop.runUntilIdle();
     }
 

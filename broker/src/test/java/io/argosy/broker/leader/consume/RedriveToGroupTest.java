@@ -63,7 +63,9 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).hasSize(2);
 
         List<RedriveResult> results = new ArrayList<>();
-        consumeService.deadLetters().redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
+        consumeService
+                .deadLetters()
+                .redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
         loop.runUntilIdle();
         assertThat(results).containsExactly(new RedriveResult(true, 2, ""));
     }
@@ -171,8 +173,9 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         for (int polls = 0; polls < 10; polls++) {
             receive("mail", false, "*");
         }
-        consumeService.deadLetters().redrive(
-                "g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), redriven -> {});
+        consumeService
+                .deadLetters()
+                .redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), redriven -> {});
         advanceTime(11);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(12);
 

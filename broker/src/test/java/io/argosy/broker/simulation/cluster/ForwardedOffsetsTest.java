@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupError;
+import io.argosy.broker.leader.group.ConsumerKind;
+import io.argosy.broker.leader.group.NoEffectCommandExplainer;
 import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.BrokerGroupStage;
@@ -166,10 +168,59 @@ final class ForwardedOffsetsTest {
     }
 
     @Test
-    void memberThatLostItsTopicInTheHostsFailoverCannotJoinAgain() {
+    void membersKeepTheirTopicThroughTheHostsFailoverEvenIfTheCoordinatorIsUnreachable() {
         world.await(remote.start());
+        world.run(1000);
+        world.isolated.add("m");
         SimulatedLeader next = world.start("a");
+        assertThat(next.verdictForPushConsumer("remote")).isEqualTo(Verdict.RETRY);
+        world.run(2 * (int) ClientRegistry.NEW_LEADER_GRACE.toMillis());
         next.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
+
+        assertThatThrownBy(() -> next.service.groups().admit(CALLER, ConsumerKind.PULL, "remote", List.of("remote")))
+                .hasMessageContaining("Kafka consumers of consumer group remote may still be reading");
+        assertThat(next.service.groups().isInUse("remote")).isTrue();
+        var explainer = new NoEffectCommandExplainer(next.service.groups(), next.clients, next.replica.groupTable);
+        assertThat(explainer.explainConsumersStillReconnecting("remote")).isPresent();
+        assertThat(next.service.groups().verdict(ConsumerKind.LEASE, "remote", "other"))
+                .isEqualTo(Verdict.ADMIT);
+
+        world.isolated.clear();
+        world.run(8000);
+        assertThat(next.verdictForPushConsumer("remote")).isEqualTo(Verdict.REJECT);
+        assertThat(explainer.explainConsumersStillReconnecting("remote")).isEmpty();
+        world.await(remote.start());
+        assertThat(world.await(remote.commit(1, ""))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void topicOfMembersThatEndedDuringTheHostsFailoverBecomesFree(boolean hostCoordinates) {
+        world.await(remote.start());
+        world.run(1000);
+        world.isolated.add("a");
+        SimulatedLeader next = world.start("a");
+        // Members end with the epoch of their coordinator.
+        world.moveHome(hostCoordinates ? next : first, 2);
+        world.run(3000);
+        world.isolated.clear();
+        world.run(20_000 + (int) ClientRegistry.NEW_LEADER_GRACE.toMillis());
+
+        assertThat(next.verdictForPushConsumer("remote")).isEqualTo(Verdict.ADMIT);
+        SimulatedLeader third = world.start("a");
+        world.run(100);
+        assertThat(third.verdictForPushConsumer("remote")).isEqualTo(Verdict.ADMIT);
+    }
+
+    @Test
+    void memberThatJoinedWhileTheHostWasUnreachableLeavesTheTopicToAnEarlierConsumer() {
+        added.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
+        added.clients.onSubscriptions("push", List.of(new TopicSubscription("remote", false, "*")));
+        world.isolated.add("a");
+        assertThatThrownBy(() -> world.await(remote.start()))
+                .as("only the lookup fails")
+                .hasMessageContaining("broker-group forget a");
+        world.isolated.clear();
         world.run(8000);
 
         assertThatThrownBy(() -> world.await(remote.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
@@ -184,9 +235,9 @@ final class ForwardedOffsetsTest {
     @Test
     void joinWaitsWhileTheHostExpectsConsumersOfAnotherProtocol() {
         assertThat(world.await(remote.commit(5, ""))).isEmpty();
- added.clients.onActivity("pull", ClientKind.PULL_CONSUMER, "remote");
- added.service.groups().replicateConsumeModes();
- world.run(100);
+        added.clients.onActivity("pull", ClientKind.PULL_CONSUMER, "remote");
+        added.service.groups().replicateConsumeModes();
+        world.run(100);
         world.start("a");
         world.run(8000);
 

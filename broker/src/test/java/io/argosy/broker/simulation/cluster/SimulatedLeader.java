@@ -120,7 +120,14 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                         feature -> true,
                         Duration.ofDays(3),
                         loop),
-                new ConsumeService.Collaborators(replica.state, clients, new RemotingGroupRegistry(this), () -> Optional::empty, topic -> List.of(), () -> Optional.of(cluster)), ConsumeConfig.DEFAULT,
+                new ConsumeService.Collaborators(
+                        replica.state,
+                        clients,
+                        new RemotingGroupRegistry(this),
+                        () -> Optional::empty,
+                        topic -> List.of(),
+                        () -> Optional.of(cluster)),
+                ConsumeConfig.DEFAULT,
                 replica.queues,
                 new QueueReader(replica.messageLog, replica.topics, replica.state.queues()),
                 loop);

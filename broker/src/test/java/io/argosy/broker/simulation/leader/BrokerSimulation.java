@@ -727,11 +727,15 @@ final class BrokerSimulation {
         }
         Map<Integer, Long> offsets = randomOffsets(at.get(), view.get(), random);
         checker().onSeekStarted(groupName, topic);
-        at.get().leader().consumeService().admin().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
-            if (outcome.isDone()) {
-                checker().onSeekApplied(groupName, topic, offsets);
-            }
-        });
+        at.get()
+                .leader()
+                .consumeService()
+                .admin()
+                .seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
+                    if (outcome.isDone()) {
+                        checker().onSeekApplied(groupName, topic, offsets);
+                    }
+                });
     }
 
     /** Deletes a random part of each queue, if the feature level allows it. */
@@ -797,7 +801,8 @@ final class BrokerSimulation {
     void redrive(String groupName) {
         checker().onRedrive(groupName);
         leader().ifPresent(process -> process.leader()
-                .consumeService().deadLetters()
+                .consumeService()
+                .deadLetters()
                 .redrive(
                         groupName,
                         MessageFilter.ALL,

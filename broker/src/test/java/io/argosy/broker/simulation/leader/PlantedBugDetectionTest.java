@@ -340,8 +340,8 @@ class PlantedBugDetectionTest {
                         Rule.LOST_RESPONSE,
                         "the acknowledgement timeout lasts twice as long",
                         "leader/consume/ReceiveOperation.java",
-                        "leaseMillis = shared.deliverySettings()",
-                        "leaseMillis = 2 * shared.deliverySettings()",
+                        "shared.deliverySettings().ackTimeout(",
+                        "2 * shared.deliverySettings().ackTimeout(",
                         89_601),
                 new Fault(
                         Rule.NO_REDELIVERY,

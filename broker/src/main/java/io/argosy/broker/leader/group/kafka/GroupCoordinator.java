@@ -36,7 +36,6 @@ import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.StoreGeneration;
-
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AccessPermission.Action;
 import java.util.HashMap;
@@ -123,11 +122,13 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     public CompletableFuture<List<ForwardedBatch.Result>> execute(ForwardedBatch batch) {
         CompletableFuture<BrokerGroupCluster> leading = new CompletableFuture<>();
         var results = leading.thenCompose(others -> host.execute(batch, members.term, others));
-        progress.subscriptions().executeAsLeader(() -> {
-                    syncLeadership();
-                    leading.complete(cluster().orElseThrow());
-                },
-                () -> leading.completeExceptionally(BrokerError.retryLater("this replica is not the leader")));
+        progress.subscriptions()
+                .executeAsLeader(
+                        () -> {
+                            syncLeadership();
+                            leading.complete(cluster().orElseThrow());
+                        },
+                        () -> leading.completeExceptionally(BrokerError.retryLater("this replica is not the leader")));
         return results;
     }
 
@@ -159,11 +160,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                 group -> forwarder()
                         .ifPresentOrElse(
                                 hosts -> hosts.admit(
-                                        caller,
-                                        name,
-                                        topics,
-                                        completion,
-                                        () -> serve(caller, name, completion, join)),
+                                        caller, name, topics, completion, () -> serve(caller, name, completion, join)),
                                 () -> join.accept(group)));
     }
 
@@ -258,8 +255,16 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         }
         BiConsumer<Optional<Set<QueueName>>, Completion<Offsets>> here =
                 (own, part) -> local.lookUp(caller, name, own, part);
-        var unused = others.survey().thenAccept(view -> serve(caller, needed, name, completion, group -> forwarder()
-                .ifPresentOrElse(hosts -> hosts.lookUp(view, caller, name, queues, here, completion), completion::notLeader)));
+        var unused = others.survey()
+                .thenAccept(view -> serve(
+                        caller,
+                        needed,
+                        name,
+                        completion,
+                        group -> forwarder()
+                                .ifPresentOrElse(
+                                        hosts -> hosts.lookUp(view, caller, name, queues, here, completion),
+                                        completion::notLeader)));
     }
 
     @Override
@@ -273,8 +278,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             }
             Map<String, GroupGeneration> found = new HashMap<>();
             names.map(Set::stream)
-                    .orElseGet(
-                            () -> Stream.concat(context.groupTable().groups().stream(), groups.keySet().stream()))
+                    .orElseGet(() -> Stream.concat(context.groupTable().groups().stream(), groups.keySet().stream()))
                     .forEach(name -> {
                         RebalancingGroup active = groups.get(name);
                         if (active != null && active.isInUse()) {
@@ -381,9 +385,11 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             registry.onElected();
         }
         if (epoch != NO_EPOCH) {
+            members.reservations.onCoordinating(current);
             // Sessions must expire even if no member ever contacts this leader.
             context.groupTable().groups().stream()
-                    .filter(name -> !context.groupTable().generation(name).members().isEmpty())
+                    .filter(name ->
+                            !context.groupTable().generation(name).members().isEmpty())
                     .forEach(name -> groups.put(name, load(name)));
         }
         members.term = current;
@@ -417,12 +423,12 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
 
         @Override
         public void store(GroupGeneration generation, Consumer<Boolean> listener) {
-            StoreGeneration command = new StoreGeneration(context.clock().millis(), members.term, name, generation, epoch);
+            StoreGeneration command =
+                    new StoreGeneration(context.clock().millis(), members.term, name, generation, epoch);
             members.protectUnreadMessages(name);
             progress.onCommit(earlier -> {
                 if (earlier.isDone()) {
- context
-                            .proposer()
+                    context.proposer()
                             .propose(
                                     command,
                                     Boolean.class,

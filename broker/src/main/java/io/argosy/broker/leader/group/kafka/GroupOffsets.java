@@ -184,9 +184,8 @@ public record GroupOffsets(
             Optional<BrokerError> error =
                     rejection(caller, use, name).or(() -> foreignTopicError(name, view.locate(name, topic)));
             ofTopic.stream()
-                    .filter(queue -> error.isPresent()
-                            || topic.isEmpty()
-                            || !topic.get().hasQueue(queue.queueId()))
+                    .filter(queue ->
+                            error.isPresent() || topic.isEmpty() || !topic.get().hasQueue(queue.queueId()))
                     .forEach(queue -> errors.put(queue, error.orElse(unknown)));
         });
         return errors;

@@ -220,11 +220,10 @@ final class HostLink {
         return progress.context()
                 .proposer()
                 .confirmLeadership()
-                .thenCompose(
-                        applied -> progress.context().leadership().view().term()
-                                        == batch.stamp().term()
-                                ? cluster.network().forward(peer.address(), batch)
-                                : CompletableFuture.failedFuture(unavailable()));
+                .thenCompose(applied -> progress.context().leadership().view().term()
+                                == batch.stamp().term()
+                        ? cluster.network().forward(peer.address(), batch)
+                        : CompletableFuture.failedFuture(unavailable()));
     }
 
     /** The coordinator stores a host's restore together with a new epoch, and this link serves the members of the old one. */

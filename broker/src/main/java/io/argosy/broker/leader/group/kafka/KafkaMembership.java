@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.group.kafka;
 
 import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.group.KafkaMembers;
 import io.argosy.broker.leader.group.ProgressLog;
 import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator.Assignment;
@@ -49,11 +50,13 @@ public final class KafkaMembership implements KafkaMembers {
     private final ProgressLog progress;
     private final LeaseContext context;
     private final ClientRegistry clients;
+    final TopicReservations reservations;
 
-    public KafkaMembership(ProgressLog progress, ClientRegistry clients) {
+    public KafkaMembership(ProgressLog progress, ClientRegistry clients, ConsumerMetadataReplicator records) {
         this.progress = progress;
         this.context = progress.context();
         this.clients = clients;
+        this.reservations = new TopicReservations(context, records);
     }
 
     @Override
@@ -63,6 +66,16 @@ public final class KafkaMembership implements KafkaMembers {
                 ? topicsOf(group).contains(topic)
                 : context.groupTable().generation(group).members().stream()
                         .anyMatch(member -> member.profile().topics().contains(topic));
+    }
+
+    @Override
+    public boolean isAwaited(String group, String topic) {
+        return reservations.isReserved(group, topic);
+    }
+
+    @Override
+    public boolean isAwaited(String group) {
+        return !hosted.containsKey(group) && reservations.hasReservedTopic(group);
     }
 
     @Override
@@ -78,6 +91,13 @@ public final class KafkaMembership implements KafkaMembers {
 
     /** Replaces the copy of the members that another broker group coordinates. */
     void setHosted(String group, GroupGeneration generation) {
+        if (!THROWAWAY_GROUP.matcher(group).matches()) {
+            reservations.replace(group, hosted.getOrDefault(group, NO_MEMBERS).topics, generation.members());
+        }
+        replaceCopy(group, generation);
+    }
+
+    private void replaceCopy(String group, GroupGeneration generation) {
         Set<String> staying = new HashSet<>();
         Set<String> topics = new TreeSet<>();
         for (Member member : generation.members()) {
@@ -92,10 +112,11 @@ public final class KafkaMembership implements KafkaMembers {
         protectUnreadMessages(group);
     }
 
+    /** Discards the copies of the other consumer groups. Their topics stay reserved. */
     void retainHosted(Set<String> kept) {
         hosted.keySet().stream()
                 .filter(group -> !kept.contains(group))
-                .forEach(group -> setHosted(group, GroupGeneration.NONE));
+                .forEach(group -> replaceCopy(group, GroupGeneration.NONE));
     }
 
     /** Discards all members, and ends their waiting requests. */
@@ -112,6 +133,7 @@ public final class KafkaMembership implements KafkaMembers {
     void renewAll() {
         groups.forEach((name, group) -> renew(name, group.members()));
         hosted.forEach((name, members) -> renew(name, members.generation.members()));
+        reservations.expire(hosted.keySet());
     }
 
     private void renew(String group, List<Member> members) {
@@ -124,8 +146,7 @@ public final class KafkaMembership implements KafkaMembers {
     void protectUnreadMessages(String group) {
         if (!THROWAWAY_GROUP.matcher(group).matches()) {
             topicsOf(group)
-                    .forEach(name -> context
-                            .topics()
+                    .forEach(name -> context.topics()
                             .topic(name)
                             .ifPresent(topic -> progress.subscribe(group, topic.topicId())));
         }
@@ -133,11 +154,13 @@ public final class KafkaMembership implements KafkaMembers {
 
     /** Lists the stored members' queues in this broker group, sorted by topic and member. Thread-safe. */
     List<Assignment> assignments(String group, ClusterView view) {
-        GroupGeneration generation = Optional.ofNullable(hosted.get(group)).map(HostedMembers::generation).orElseGet(() -> context.groupTable().generation(group));
+        GroupGeneration generation = Optional.ofNullable(hosted.get(group))
+                .map(HostedMembers::generation)
+                .orElseGet(() -> context.groupTable().generation(group));
         List<Assignment> assignments = new ArrayList<>();
         for (Member member : generation.members()) {
-            Map<String, BitSet> queues = ConsumerEncoding.assignedQueues(
-                    generation.protocolType(), member.assignment(), context.topics());
+            Map<String, BitSet> queues =
+                    ConsumerEncoding.assignedQueues(generation.protocolType(), member.assignment(), context.topics());
             member.profile().topics().stream()
                     .filter(topic -> view.locate(topic, context.topics().topic(topic))
                             .peer()

@@ -62,8 +62,8 @@ final class OffsetForwarder {
     }
 
     /**
-     * Runs the action unless a host has or expects consumers of another protocol. Every join must ask, because a host's
-     * new leader may have given them a topic before it learned the members.
+     * Runs the action unless a host has or expects consumers of another protocol. Every join must ask, because the host
+     * may have been unreachable when the members first subscribed.
      */
     void admit(Caller caller, String group, List<String> topics, GroupCompletion<?> join, Runnable action) {
         Division division = new Division(

@@ -45,8 +45,9 @@ final class OffsetHost {
                 || !stamp.isAfter(latest)) {
             return CompletableFuture.failedFuture(BrokerError.retryLater("the batch is outdated"));
         }
-        if (Stamp.BY_SENDER.compare(stamp, latest) != 0) {
-            // Members that were admitted again would lose their topics to later consumers of another protocol.
+        boolean isNewCoordinator = Stamp.BY_SENDER.compare(stamp, latest) != 0;
+        members.reservations.onContact(isNewCoordinator);
+        if (isNewCoordinator) {
             members.retainHosted(batch.operations().stream()
                     .filter(operation -> operation.kind() == Kind.SET_MEMBERS)
                     .map(Operation::group)
@@ -76,7 +77,10 @@ final class OffsetHost {
         Set<QueueName> queues = operation.queues().keySet();
         if (operation.kind() != Kind.SET_MEMBERS) {
             GroupOffsets offsets = local.groupOffsets();
- offsets.authorize(caller, operation.kind().isLookup() ? offsets.lookupAction(caller, group) : Action.SUBSCRIBE, group);
+            offsets.authorize(
+                    caller,
+                    operation.kind().isLookup() ? offsets.lookupAction(caller, group) : Action.SUBSCRIBE,
+                    group);
         }
         switch (operation.kind()) {
             case ADMIT ->
@@ -113,5 +117,4 @@ final class OffsetHost {
         }
         members.setHosted(group, generation);
     }
-
 }

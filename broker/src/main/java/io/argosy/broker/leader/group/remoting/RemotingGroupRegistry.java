@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * messages after a restart. Each set's own offset is cached here. The cache is kept for a while after the last member
  * has left, in case it returns.
  */
-public final class RemotingGroupRegistry  {
+public final class RemotingGroupRegistry {
 
     /**
      * How long each consumer's offset commit is cached. Members of a consumer group that have different filters may
