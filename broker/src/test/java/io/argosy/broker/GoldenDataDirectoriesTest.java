@@ -383,6 +383,8 @@ final class GoldenDataDirectoriesTest {
                     .isTrue();
             assertThat(state.consumerGroups().committedOffset(GoldenLevel21Features.TRANSACTION_QUEUE))
                     .contains(new CommittedOffset(0, "m"));
+            assertThat(state.consumerGroups().generation(GoldenLevel21Features.ASSIGNED_GROUP))
+                    .isEqualTo(GoldenLevel21Features.ASSIGNED_GENERATION);
         }
     }
 

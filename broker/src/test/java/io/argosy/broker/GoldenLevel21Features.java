@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -10,8 +11,12 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.MemberState;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.broker.state.group.StoreMembers;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.records.RecordBatch;
@@ -28,11 +33,13 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
  * Stores an example of each feature of level 21, for {@link GoldenWriter}: a consumer group with a Kafka name, whose only progress is
- * an offset reset, a commit with an epoch, a truncated topic with the retention settings, and transactions in a compacted topic. The leader itself moves the saved
+ * an offset reset, a commit with an epoch, a member of the consumer protocol, a truncated topic with the retention settings, and transactions in a compacted topic. The leader itself moves the saved
  * messages of the earlier examples to a history file.
  */
 record GoldenLevel21Features(GoldenWriter writer, LocalCluster cluster) {
@@ -46,16 +53,42 @@ record GoldenLevel21Features(GoldenWriter writer, LocalCluster cluster) {
     static final String TRANSACTIONAL_ID = "账本-1";
     static final GroupQueueKey TRANSACTION_QUEUE =
             new GroupQueueKey("shop.transactions", GoldenLevel19Features.TOPIC_ID, 0);
+    static final String ASSIGNED_GROUP = "shop.assigned";
+    static final GroupGeneration ASSIGNED_GENERATION = assignedGeneration();
+
     static final long STORAGE_LIMIT_BYTES = 1L << 32;
 
     void writeSampleData() throws Exception {
         writeTruncatedTopic();
         writeTransactions();
+        long term = cluster.broker(cluster.awaitLeader()).node().status().term();
+        writer.commit(new StoreMembers(
+                new StoreGeneration(
+                        GoldenWriter.now(), term, ASSIGNED_GROUP, ASSIGNED_GENERATION, GoldenLevel20Features.EPOCH),
+                List.of("former")));
         var reset = new UpdateConsumerProgress.QueueChange(
                 new GroupQueueKey(GROUP, GoldenLevel19Features.TOPIC_ID, 0), new ProgressChange.OffsetReset(1, 1));
         var commit = new UpdateConsumerProgress.QueueChange(COMMITTED_QUEUE, COMMIT);
         writer.commit(new UpdateConsumerProgress(
                 GoldenWriter.now(), List.of(GROUP, COMMITTED_QUEUE.group()), List.of(reset, commit)));
+    }
+
+    /** Returns a member that must release one partition before it gets another. */
+    private static GroupGeneration assignedGeneration() {
+        var topic = new MemberState.Topic(TOPIC, new UUID(1, 2));
+        var kept = new MemberState.Partition(topic, 0);
+        var state = new MemberState(
+                new MemberState.Subscription(List.of(TOPIC), "chron.*", "range", "rack"),
+                3,
+                2,
+                Map.of(kept, 1),
+                Map.of(new MemberState.Partition(topic, 1), 2),
+                Set.of(kept, new MemberState.Partition(topic, 2)));
+        var profile =
+                new GroupGeneration.Profile("", "app", "127.0.0.1:1", 45_000, 3_600_000, List.of(), List.of(TOPIC));
+        var member = new GroupGeneration.Member("m", "instance", profile, ByteString.EMPTY, Optional.of(state));
+        return new GroupGeneration(
+                4, GroupGeneration.Phase.STABLE, "consumer", "range", GroupGeneration.BROKER_ASSIGNOR, List.of(member));
     }
 
     /** Leaves a committed, an aborted and an open transaction in a compacted topic. */

@@ -4,19 +4,27 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Protocol;
+import io.argosy.broker.state.group.MemberState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Coordinates consumer groups whose members divide the queues among themselves in numbered generations, as Kafka's
- * consumers do, and stores their offsets. Works only on the leader. Requests take effect in the order of the calls.
+ * Coordinates consumer groups of Kafka consumers, which divide the queues among themselves in numbered generations or let
+ * the coordinator do it, and stores their offsets. Works only on the leader. Requests take effect in the order of the calls.
  * Every outcome goes to the completion; no method throws.
  */
 public interface GroupCoordinatorApi {
     int NO_GENERATION = -1;
+
+    /** The epoch with which a member joins in a {@link ReconcileRequest}. It leaves with {@link #NO_GENERATION}. */
+    int JOIN_EPOCH = 0;
+
+    /** The epoch with which a static member leaves, and keeps its queues for its successor until its session ends. */
+    int RESTART_EPOCH = -2;
 
     /** The limit on the subscriptions and assignments of one consumer group. */
     int GROUP_BYTES_MAX = 4 << 20;
@@ -29,6 +37,9 @@ public interface GroupCoordinatorApi {
 
     /** Renews the member's session. The rejection {@code REBALANCING} renews it too. */
     void heartbeat(CallContext context, Membership membership, GroupCompletion<EmptyResult> completion);
+
+    /** Serves the heartbeat of a member whose queues the coordinator assigns. It replaces the three requests above. */
+    void reconcile(CallContext context, ReconcileRequest request, GroupCompletion<ReconcileResult> completion);
 
     /** Removes members, and returns an optional error for each. The instance ID suffices to name a static member. */
     void leave(
@@ -117,6 +128,37 @@ public interface GroupCoordinatorApi {
 
     /** A member's assignment, as the assignor has encoded it. */
     record SyncResult(String protocolType, String protocol, ByteString assignment) {}
+
+    /** A queue, as a member reports it. */
+    record PartitionId(UUID topicId, int index) {}
+
+    /**
+     * The generation of the membership is the member's epoch. An empty component is unchanged. A join has the timeout, the
+     * topics or the pattern, and no owned queues.
+     *
+     * @param pattern a valid {@link BoundedPattern}, or an empty text for none
+     */
+    record ReconcileRequest(
+            Membership membership,
+            String clientName,
+            Optional<Integer> rebalanceTimeoutMillis,
+            Optional<List<String>> topics,
+            Optional<String> pattern,
+            Optional<String> assignor,
+            Optional<String> rack,
+            Optional<Set<PartitionId>> owned) {
+
+        /** Clients send all components when they join, and after an error. They then expect their assignment. */
+        public boolean isComplete() {
+            return rebalanceTimeoutMillis.isPresent()
+                    && (topics.isPresent() || pattern.isPresent())
+                    && owned.isPresent();
+        }
+    }
+
+    /** @param assignment empty if the member knows it */
+    record ReconcileResult(
+            String memberId, int epoch, int intervalMillis, Optional<Set<MemberState.Partition>> assignment) {}
 
     /**
      * @param offsets omits the queues that have no offset or do not exist

@@ -17,7 +17,19 @@ public final class GroupError extends RuntimeException {
         /** The consumer has no protocol in common with the others. */
         INCOMPATIBLE_PROTOCOL,
         ILLEGAL_SESSION_TIMEOUT,
-        GROUP_FULL
+        GROUP_FULL,
+        /** The members use Kafka's other protocol. The consumer must retry until they have left. */
+        OTHER_PROTOCOL,
+        /** The member must give up its queues, and join again. */
+        FENCED_EPOCH,
+        /** The member has not owned the queues of a commit since the epoch that it claims. */
+        STALE_EPOCH,
+        /** The member that has the instance ID has not left. */
+        INSTANCE_IN_USE,
+        UNKNOWN_ASSIGNOR,
+        FORBIDDEN_TOPIC,
+        /** The feature level is too low for the consumer's protocol. */
+        UNSUPPORTED_PROTOCOL
     }
 
     private final Reason reason;

@@ -108,6 +108,11 @@ public final class BackupFence {
             }
 
             @Override
+            public boolean mayRead(Caller caller, String topic) {
+                return authorizer.mayRead(caller, topic);
+            }
+
+            @Override
             public void require(Caller caller, Action action, Resource resource, String name) {
                 authorizer.require(caller, action, resource, name);
                 if (mode().isFenced()) {

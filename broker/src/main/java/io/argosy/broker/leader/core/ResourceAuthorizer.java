@@ -20,6 +20,11 @@ public interface ResourceAuthorizer {
 
     boolean allows(Caller caller, Action action, Resource resource, String name);
 
+    /** Checks a topic that the caller has not named, so it records no missing permission. */
+    default boolean mayRead(Caller caller, String topic) {
+        return allows(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
+    }
+
     /** @throws BrokerError if the caller lacks the permission */
     default void require(Caller caller, Action action, Resource resource, String name) {
         if (!allows(caller, action, resource, name)) {

@@ -46,6 +46,11 @@ public record CreationQuotas(
     }
 
     @Override
+    public boolean mayRead(Caller caller, String topic) {
+        return authorizer.mayRead(caller.identity().user(), topic);
+    }
+
+    @Override
     public LogWriteMeter logWrites() {
         return quotas;
     }

@@ -29,6 +29,7 @@ record AdminHandlerWiring(
         add(IncrementalAlterConfigs.API, NOT_CONTROLLER, ConfigAdminHandler::new, ConfigAdminHandler::change);
         add(ListGroups.API, COORDINATOR_NOT_AVAILABLE, GroupAdminHandler::new, GroupAdminHandler::list);
         add(DescribeGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
+        add(ConsumerGroupDescribe.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
         add(DeleteGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::delete);
         add(OffsetDelete.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::deleteOffsets);
         add(

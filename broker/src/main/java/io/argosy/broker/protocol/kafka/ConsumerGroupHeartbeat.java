@@ -4,19 +4,11 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The messages of {@code group.protocol=consumer}. The broker advertises them only to reject them: if they are not
- * advertised, librdkafka waits forever without an error.
- */
+/** The messages with which a member of {@code group.protocol=consumer} joins, gets its partitions and leaves. */
 final class ConsumerGroupHeartbeat {
     static final KafkaApi<Request, Response> API = new KafkaApi<>(68, 0, 1, 0, Request.class, Response.class);
 
     private ConsumerGroupHeartbeat() {}
-
-    static void reject(Request request, KafkaCall<Response> call) {
-        String reason = "Argosy does not support group.protocol=consumer; set group.protocol=classic";
-        call.respond(new Response(0, call.rejected(KafkaError.UNSUPPORTED_VERSION, reason), reason, null, 0, 0, null));
-    }
 
     record Request(
             String groupId,

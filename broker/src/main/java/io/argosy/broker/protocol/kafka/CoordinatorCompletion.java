@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.GroupCompletion;
 import io.argosy.broker.api.GroupError;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -13,14 +14,17 @@ import java.util.function.Function;
 final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
     private final KafkaCall<R> call;
     private final Consumer<T> success;
-    private final Function<KafkaError, R> failure;
+    private final BiConsumer<KafkaError, String> failure;
     private volatile boolean endedEarly;
 
     CoordinatorCompletion(KafkaCall<R> call, Function<T, R> success, Function<KafkaError, R> failure) {
-        this(failure, call, result -> call.respond(success.apply(result)));
+        this(
+                (error, reason) -> call.respond(failure.apply(error)),
+                call,
+                result -> call.respond(success.apply(result)));
     }
 
-    private CoordinatorCompletion(Function<KafkaError, R> failure, KafkaCall<R> call, Consumer<T> success) {
+    private CoordinatorCompletion(BiConsumer<KafkaError, String> failure, KafkaCall<R> call, Consumer<T> success) {
         this.call = call;
         this.success = success;
         this.failure = failure;
@@ -29,7 +33,13 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
     /** Returns the completion of a step after which the action continues the request. */
     static <T, R> CoordinatorCompletion<T, R> ofFirstStep(
             KafkaCall<R> call, Consumer<T> next, Function<KafkaError, R> failure) {
-        return new CoordinatorCompletion<>(failure, call, next);
+        return of(call, next, (error, reason) -> call.respond(failure.apply(error)));
+    }
+
+    /** Returns a completion whose actions respond, or continue the request. */
+    static <T, R> CoordinatorCompletion<T, R> of(
+            KafkaCall<R> call, Consumer<T> success, BiConsumer<KafkaError, String> failure) {
+        return new CoordinatorCompletion<>(failure, call, success);
     }
 
     /** Ends a request that waits for other members when its connection begins to close. It then counts as cancelled. */
@@ -47,7 +57,7 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
 
     @Override
     public void reject(GroupError error) {
-        call.respond(failure.apply(report(call, error)));
+        failure.accept(report(call, error), error.text());
     }
 
     /** Logs the error unless it is part of every rebalance, and returns its code. */
@@ -60,6 +70,13 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
             case INCOMPATIBLE_PROTOCOL -> KafkaError.INCONSISTENT_GROUP_PROTOCOL;
             case ILLEGAL_SESSION_TIMEOUT -> KafkaError.INVALID_SESSION_TIMEOUT;
             case GROUP_FULL -> KafkaError.GROUP_MAX_SIZE_REACHED;
+            case OTHER_PROTOCOL -> KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
+            case FENCED_EPOCH -> KafkaError.FENCED_MEMBER_EPOCH;
+            case STALE_EPOCH -> KafkaError.STALE_MEMBER_EPOCH;
+            case INSTANCE_IN_USE -> KafkaError.UNRELEASED_INSTANCE_ID;
+            case UNKNOWN_ASSIGNOR -> KafkaError.UNSUPPORTED_ASSIGNOR;
+            case FORBIDDEN_TOPIC -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
+            case UNSUPPORTED_PROTOCOL -> KafkaError.UNSUPPORTED_VERSION;
         };
         return code == KafkaError.REBALANCE_IN_PROGRESS ? code : call.rejected(code, error.text());
     }
@@ -74,12 +91,12 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
             default -> KafkaError.NOT_COORDINATOR;
         };
-        call.respond(failure.apply(call.rejected(code, error.text())));
+        failure.accept(call.rejected(code, error.text()), error.text());
     }
 
     @Override
     public void notLeader() {
-        call.respond(failure.apply(KafkaError.NOT_COORDINATOR));
+        failure.accept(KafkaError.NOT_COORDINATOR, "another replica is the coordinator");
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.argosy.broker.protocol.kafka;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
@@ -17,11 +16,9 @@ import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.wire.access.AccessPermission.Resource;
-import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -40,12 +38,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Handles ListGroups, DescribeGroups, DeleteGroups and OffsetDelete, on the coordinator. Offsets are stored with their
+ * Handles ListGroups, DescribeGroups, ConsumerGroupDescribe, DeleteGroups and OffsetDelete, on the coordinator. Offsets are stored with their
  * topic, so a consumer group without members may exist only in other broker groups.
  */
 record GroupAdminHandler(AdminExchange exchange) {
-    private static final String TYPE = "classic";
-    private static final String STABLE = "Stable";
     private static final int PAGE_SIZE = 10_000;
 
     /** The memory for a listed consumer group, without the characters of its name. */
@@ -82,10 +78,9 @@ record GroupAdminHandler(AdminExchange exchange) {
         Predicate<String> states = filter(request.statesFilter());
         Predicate<String> types = filter(request.typesFilter());
         return groups.entrySet().stream()
-                .map(group -> new ListGroups.Group(
-                        group.getKey(), group.getValue().protocolType(), stateOf(group.getValue()), TYPE))
+                .map(group -> GroupDescriptions.listed(group.getKey(), group.getValue()))
                 .filter(group -> states.test(group.groupState())
-                        && types.test(TYPE)
+                        && types.test(group.groupType())
                         && exchange.access.mayDescribe(exchange.call, Resource.GROUP, group.groupId()))
                 .toList();
     }
@@ -94,14 +89,6 @@ record GroupAdminHandler(AdminExchange exchange) {
         Set<String> accepted = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         accepted.addAll(values);
         return value -> accepted.isEmpty() || accepted.contains(value);
-    }
-
-    private static String stateOf(GroupGeneration group) {
-        return switch (group.phase()) {
-            case STABLE -> group.members().isEmpty() ? "Empty" : STABLE;
-            case JOINING -> "PreparingRebalance";
-            case ASSIGNING -> "CompletingRebalance";
-        };
     }
 
     /** Finds the named consumer groups, or all of them. The result is empty if this replica is not the coordinator. */
@@ -202,54 +189,47 @@ record GroupAdminHandler(AdminExchange exchange) {
     }
 
     CompletableFuture<DescribeGroups.Response> describe(DescribeGroups.Request request) {
-        var groups = lookUp(request.groups());
-        // A request can repeat the name of a large consumer group, so its members are converted once.
-        Map<String, CompletableFuture<DescribeGroups.Group>> described = new HashMap<>();
-        return exchange.forEach(
+        return describe(
                         request.groups(),
-                        name -> {
-                            exchange.access.requireDescribe(exchange.call, Resource.GROUP, name);
-                            int operations = exchange.access.ifRequested(
-                                    request.includeAuthorizedOperations(), exchange.call, Resource.GROUP, name);
-                            return described.computeIfAbsent(
-                                    name,
-                                    groups.andThen(
-                                            lookup -> lookup.thenApply(found -> describe(name, found, operations))));
-                        },
+                        request.includeAuthorizedOperations(),
+                        GroupDescriptions::classic,
                         (name, rejection) -> new DescribeGroups.Group(
                                 rejection.error, name, "", "", "", List.of(), AuthorizedOperations.NOT_REPORTED))
                 .thenApply(results -> new DescribeGroups.Response(0, results));
     }
 
-    private DescribeGroups.Group describe(String name, Optional<GroupGeneration> found, int operations) {
-        String state = found.map(GroupAdminHandler::stateOf).orElse("Dead");
-        GroupGeneration group = found.orElse(GroupGeneration.NONE);
-        boolean stable = state.equals(STABLE);
-        List<DescribeGroups.Member> members = new ArrayList<>();
-        for (GroupGeneration.Member member : group.members()) {
-            GroupGeneration.Profile profile = member.profile();
-            boolean detailed = profile.topics().stream().noneMatch(topic -> isHidden(topic, name));
-            ByteString subscription = profile.protocols().stream()
-                    .filter(protocol -> detailed && stable && protocol.name().equals(group.protocol()))
-                    .map(GroupGeneration.Protocol::metadata)
-                    .findFirst()
-                    .orElse(ByteString.EMPTY);
-            members.add(new DescribeGroups.Member(
-                    member.id(),
-                    member.instanceId().isEmpty() ? null : member.instanceId(),
-                    profile.clientName(),
-                    "/" + HostPortFormat.host(profile.address()),
-                    subscription,
-                    detailed ? member.assignment() : ByteString.EMPTY));
-        }
-        return new DescribeGroups.Group(
-                KafkaError.NONE,
-                name,
-                state,
-                group.protocolType(),
-                stable ? group.protocol() : "",
-                members,
-                operations);
+    CompletableFuture<ConsumerGroupDescribe.Response> describe(ConsumerGroupDescribe.Request request) {
+        return describe(
+                        request.groupIds(),
+                        request.includeAuthorizedOperations(),
+                        GroupDescriptions::consumer,
+                        (name, rejection) -> GroupDescriptions.rejected(name, rejection.error, rejection.reason))
+                .thenApply(results -> new ConsumerGroupDescribe.Response(0, results));
+    }
+
+    private interface Converter<V> {
+        V convert(String name, Optional<GroupGeneration> found, Predicate<String> isHidden, int operations);
+    }
+
+    private <V> CompletableFuture<List<V>> describe(
+            List<String> names,
+            boolean withOperations,
+            Converter<V> converter,
+            BiFunction<String, AdminRejection, V> rejected) {
+        var groups = lookUp(names);
+        // A request can repeat the name of a large consumer group, so its members are converted once.
+        Map<String, CompletableFuture<V>> described = new HashMap<>();
+        return exchange.forEach(
+                names,
+                name -> {
+                    exchange.access.requireDescribe(exchange.call, Resource.GROUP, name);
+                    int operations = exchange.access.ifRequested(withOperations, exchange.call, Resource.GROUP, name);
+                    return described.computeIfAbsent(
+                            name,
+                            groups.andThen(lookup -> lookup.thenApply(found ->
+                                    converter.convert(name, found, topic -> isHidden(topic, name), operations))));
+                },
+                rejected);
     }
 
     /** A member can read a topic of another namespace, whose name the caller must not learn. */

@@ -93,12 +93,13 @@ public final class KafkaHandlerWiring {
         handlers.add(SyncGroup.API, members::sync);
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
-        handlers.add(ConsumerGroupHeartbeat.API, ConsumerGroupHeartbeat::reject);
-        var groupOffsets = new GroupOffsetHandler(api.groups(), cluster);
+        handlers.add(ConsumerGroupHeartbeat.API, new ConsumerGroupHeartbeatHandler(api.groups()));
+        var commits = new OffsetCommitHandler(api.groups(), cluster);
         handlers.add(
                 OffsetCommit.API,
-                PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, groupOffsets::commit)));
-        handlers.add(OffsetFetch.API, groupOffsets::fetch);
+                PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, commits::commit)));
+        handlers.add(
+                OffsetFetch.API, (request, call) -> new OffsetFetchHandler(api.groups(), request, call).lookUpNext());
         var reads = new ReadCall.Services(api.recordReader(), cluster, leadership);
         handlers.add(
                 Fetch.API,

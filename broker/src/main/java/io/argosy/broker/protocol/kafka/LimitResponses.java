@@ -65,7 +65,10 @@ record LimitResponses(int version) {
                 values[i] = Unpooled.EMPTY_BUFFER;
             } else if (field.accessor().getName().equals("errorMessage")) {
                 values[i] = "too large; split the request";
-            } else if (!hasError && field.type() instanceof Array array && containsError(array)) {
+            } else if (!hasError
+                    && field.isIn(version)
+                    && field.type() instanceof Array array
+                    && containsError(array)) {
                 values[i] = buildElements((Struct) array.element(), sourceType, source);
             } else if (!hasError && target.constructor().getDeclaringClass().isInstance(source)) {
                 values[i] = field.valueIn(source);

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that commit the offsets of a consumer group. */
 final class OffsetCommit {
-    static final KafkaApi<Request, Response> API = new KafkaApi<>(8, 2, 8, 8, Request.class, Response.class);
+    static final KafkaApi<Request, Response> API = new KafkaApi<>(8, 2, 9, 8, Request.class, Response.class);
 
     private OffsetCommit() {}
 

@@ -216,7 +216,7 @@ final class ProducerTransactionHandler {
         return call.rejected(
                 error.code() == ErrorCode.ILLEGAL_TOPIC
                         ? KafkaError.INVALID_TOPIC_EXCEPTION
-                        : GroupOffsetHandler.codeOf(error),
+                        : OffsetCommitHandler.codeOf(error),
                 error.text());
     }
 

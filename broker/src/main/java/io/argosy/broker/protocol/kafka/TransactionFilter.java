@@ -1,14 +1,14 @@
 package io.argosy.broker.protocol.kafka;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
+import io.argosy.broker.api.BoundedPattern;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.state.transaction.TransactionalProducer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The filters of a ListTransactions request. A pattern has RE2's syntax, as in Kafka, and is matched in linear time. */
+/** The filters of a ListTransactions request. */
 final class TransactionFilter {
     private static final String ONGOING = "Ongoing";
 
@@ -23,20 +23,10 @@ final class TransactionFilter {
             "PrepareEpochFence",
             "Dead");
 
-    /** RE2/J expands repetitions without a limit of its own, and recurses over the result. */
-    private static final int PATTERN_CHARS_MAX = 1024;
-
-    private static final int EXPANDED_CHARS_MAX = 100_000;
-    private static final int INSTRUCTIONS_MAX = 2000;
-
-    /** Only a repetition after a group, or after an empty quotation, can contain another one. */
-    private static final java.util.regex.Pattern REPETITION =
-            java.util.regex.Pattern.compile("(?<=([)E])|.)\\{(?:\\d*,)?(\\d+),?}", java.util.regex.Pattern.DOTALL);
-
     private final Set<String> states;
     private final Set<Long> producerIds;
     private final long beganBeforeMillis;
-    private final @Nullable Pattern pattern;
+    private final @Nullable BoundedPattern pattern;
 
     /** @throws AdminRejection if the pattern is invalid or too large */
     TransactionFilter(ListTransactions.Request request, long nowMillis) {
@@ -47,36 +37,12 @@ final class TransactionFilter {
         pattern = regex == null || regex.isEmpty() ? null : compile(regex);
     }
 
-    private static Pattern compile(String regex) {
+    private static BoundedPattern compile(String regex) {
         try {
-            Pattern compiled = regex.length() <= PATTERN_CHARS_MAX && expandedCharsOf(regex) <= EXPANDED_CHARS_MAX
-                    ? Pattern.compile(regex)
-                    : null;
-            if (compiled == null || compiled.programSize() > INSTRUCTIONS_MAX) {
-                throw new AdminRejection(
-                        KafkaError.INVALID_REGULAR_EXPRESSION,
-                        "the pattern is too large; shorten it or its repetitions");
-            }
-            return compiled;
-        } catch (PatternSyntaxException e) {
-            throw new AdminRejection(
-                    KafkaError.INVALID_REGULAR_EXPRESSION, "the pattern is invalid: " + e.getDescription());
+            return BoundedPattern.compile(regex);
+        } catch (BrokerError error) {
+            throw new AdminRejection(KafkaError.INVALID_REGULAR_EXPRESSION, error.text());
         }
-    }
-
-    /** Returns an upper bound. */
-    private static double expandedCharsOf(String regex) {
-        double outer = 1;
-        double inner = 1;
-        for (var repetition = REPETITION.matcher(regex); repetition.find(); ) {
-            double count = 1 + Double.parseDouble(repetition.group(2));
-            if (repetition.group(1) == null) {
-                inner = Math.max(inner, count);
-            } else {
-                outer *= count;
-            }
-        }
-        return outer * inner * regex.length();
     }
 
     static String stateOf(TransactionalProducer producer) {

@@ -99,7 +99,8 @@ sealed interface WireType {
         if (wire == null) {
             return new Field(component.getAccessor(), type, 0, Integer.MAX_VALUE, Integer.MAX_VALUE, null, -1, false);
         }
-        Object absent = wire.nullSince() == Integer.MAX_VALUE ? absentValue(type, wire.absent()) : null;
+        boolean nullIfAbsent = wire.nullSince() != Integer.MAX_VALUE && wire.until() == Integer.MAX_VALUE;
+        Object absent = nullIfAbsent ? null : absentValue(type, wire.absent());
         return new Field(
                 component.getAccessor(),
                 type,

@@ -123,7 +123,9 @@ public interface Command {
         /** Deletes a history file. */
         DROP_FILE(43),
         /** Begins or ends a transaction of a Kafka producer, or changes that producer. */
-        PRODUCER_TRANSACTION(44);
+        PRODUCER_TRANSACTION(44),
+        /** Changes members of a Kafka consumer group whose partitions the broker assigns. */
+        STORE_MEMBERS(45);
 
         private static final Kind[] VALUES = values();
 

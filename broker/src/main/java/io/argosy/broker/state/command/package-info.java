@@ -280,7 +280,7 @@
  * DELETE_BEFORE, ADD_FILE, COMMIT_FILES and DROP_FILE are laid out in {@code io.argosy.broker.state.history}.
  * PRODUCER_TRANSACTION is laid out in {@code io.argosy.broker.state.transaction}.
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP, FORGET_TOPIC and
- * STORE_GENERATION are laid out in {@code io.argosy.broker.state.group}.
+ * STORE_GENERATION, as well as STORE_MEMBERS, are laid out in {@code io.argosy.broker.state.group}.
  */
 @NullMarked
 package io.argosy.broker.state.command;

@@ -204,6 +204,8 @@ public enum Feature {
     RESTORE_POINTS(21, "consumers keep running through restores and forced recoveries"),
     /** Kafka producers can send records and commit consumer offsets in transactions. */
     KAFKA_TRANSACTIONS(21, "Kafka transactions"),
+    /** The broker assigns the partitions of Kafka consumers, and stores each member separately (KIP-848). */
+    KAFKA_CONSUMER_PROTOCOL(21, "Kafka consumers with group.protocol=consumer"),
     /** Each queue has a stored start offset, and retained messages move from the log to history files before a trim. */
     HISTORY_FILES(21, "retention per topic, truncation, compaction and history files");
 

@@ -197,7 +197,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 Command.Kind.FORGET_TOPIC,
                 Command.Kind.CONFIGURE_GROUP,
                 Command.Kind.KEEP_FILTERS,
-                Command.Kind.STORE_GENERATION);
+                Command.Kind.STORE_GENERATION,
+                Command.Kind.STORE_MEMBERS);
     }
 
     @Override
@@ -211,14 +212,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
             case KEEP_FILTERS -> storeFilters(StoreConsumerFilters.decode(payload));
             case STORE_GENERATION -> {
-                return storeGeneration(StoreGeneration.decode(payload), entry.term(), entryTimeMillis);
+                StoreGeneration command = StoreGeneration.decode(payload);
+                return storeGeneration(command, entry.term(), entryTimeMillis, () -> generations.put(command));
+            }
+            case STORE_MEMBERS -> {
+                StoreMembers command = StoreMembers.decode(payload);
+                return storeGeneration(
+                        command.changed(), entry.term(), entryTimeMillis, () -> generations.update(command));
             }
             default -> apply(UpdateConsumerProgress.decode(payload), entryTimeMillis);
         }
         return NO_RESULT;
     }
 
-    private synchronized boolean storeGeneration(StoreGeneration command, long entryTerm, long entryTimeMillis) {
+    private synchronized boolean storeGeneration(
+            StoreGeneration command, long entryTerm, long entryTimeMillis, Runnable store) {
         if (command.term() != entryTerm || command.epoch() != coordinatorEpoch()) {
             return false;
         }
@@ -226,7 +234,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             create(command.group(), entryTimeMillis);
         }
         Objects.requireNonNull(groups.get(command.group())).progressChangeCount++;
-        generations.put(command);
+        store.run();
         return true;
     }
 

@@ -6,6 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The members of a Kafka consumer group, as a new leader needs them to continue without a rebalance. The components are
@@ -18,6 +19,9 @@ import java.util.List;
 public record GroupGeneration(
         int number, Phase phase, String protocolType, String protocol, String assignorId, List<Member> members) {
     public static final GroupGeneration NONE = new GroupGeneration(0, Phase.STABLE, "", "", "", List.of());
+
+    /** The {@link #assignorId} with the consumer protocol of KIP-848. No member of the classic protocol has this ID. */
+    public static final String BROKER_ASSIGNOR = "broker";
 
     /** The progress of a rebalance. */
     public enum Phase {
@@ -32,8 +36,16 @@ public record GroupGeneration(
     /** An assignment strategy that a member supports, with the member's input for it. */
     public record Protocol(String name, ByteString metadata) {}
 
-    /** @param instanceId empty unless the member is static */
-    public record Member(String id, String instanceId, Profile profile, ByteString assignment) {}
+    /**
+     * @param instanceId empty unless the member is static
+     * @param state present if the broker is the assignor. Only {@link StoreMembers} encodes it
+     */
+    public record Member(
+            String id, String instanceId, Profile profile, ByteString assignment, Optional<MemberState> state) {
+        public Member(String id, String instanceId, Profile profile, ByteString assignment) {
+            this(id, instanceId, profile, assignment, Optional.empty());
+        }
+    }
 
     /**
      * The details of a member's latest join request.
@@ -48,6 +60,15 @@ public record GroupGeneration(
             int rebalanceTimeoutMillis,
             List<Protocol> protocols,
             List<String> topics) {}
+
+    public boolean isAssignedByBroker() {
+        return assignorId.equals(BROKER_ASSIGNOR);
+    }
+
+    /** Returns a generation of the classic protocol without members. */
+    public GroupGeneration emptied() {
+        return new GroupGeneration(number, Phase.STABLE, protocolType, "", "", List.of());
+    }
 
     void writeTo(CodedOutputStream out) throws IOException {
         out.writeUInt32NoTag(number);
@@ -70,7 +91,7 @@ public record GroupGeneration(
         }
     }
 
-    private static void writeTexts(CodedOutputStream out, List<String> texts) throws IOException {
+    static void writeTexts(CodedOutputStream out, List<String> texts) throws IOException {
         for (String text : texts) {
             out.writeStringNoTag(text);
         }
@@ -97,11 +118,11 @@ public record GroupGeneration(
                 readList(in, in::readString));
     }
 
-    private interface ElementReader<T> {
+    interface ElementReader<T> {
         T read() throws IOException;
     }
 
-    private static <T> List<T> readList(CodedInputStream in, ElementReader<T> reader) throws IOException {
+    static <T> List<T> readList(CodedInputStream in, ElementReader<T> reader) throws IOException {
         List<T> elements = new ArrayList<>();
         for (int left = in.readUInt32(); left > 0; left--) {
             elements.add(reader.read());

@@ -5,10 +5,12 @@ import static io.argosy.broker.state.directory.BrokerGroupDirectory.FIRST_EPOCH;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Command.Kind;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * The command that replaces the members of a Kafka consumer group, and creates the consumer group if necessary. Needs
@@ -36,18 +38,39 @@ public record StoreGeneration(long timestampMillis, long term, String group, Gro
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-        Command.putHeader(header, kind(), epoch == FIRST_EPOCH ? VERSION : VERSION_WITH_EPOCH, timestampMillis);
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        try {
-            out.writeRawBytes(header.array());
+        return encode(this, epoch == FIRST_EPOCH ? VERSION : VERSION_WITH_EPOCH, out -> {
             out.writeUInt64NoTag(term);
             out.writeStringNoTag(group);
             generation.writeTo(out);
             if (epoch != FIRST_EPOCH) {
                 out.writeUInt64NoTag(epoch);
             }
+        });
+    }
+
+    StoreGeneration withMembers(List<GroupGeneration.Member> members) {
+        var next = new GroupGeneration(
+                generation.number(),
+                generation.phase(),
+                generation.protocolType(),
+                generation.protocol(),
+                generation.assignorId(),
+                members);
+        return new StoreGeneration(timestampMillis, term, group, next, epoch);
+    }
+
+    interface BodyWriter {
+        void write(CodedOutputStream out) throws IOException;
+    }
+
+    static ByteBuffer encode(Command command, byte version, BodyWriter body) {
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        Command.putHeader(header, command.kind(), version, command.timestampMillis());
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            out.writeRawBytes(header.array());
+            body.write(out);
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory", e);

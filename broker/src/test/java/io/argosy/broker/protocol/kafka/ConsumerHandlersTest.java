@@ -92,7 +92,9 @@ class ConsumerHandlersTest {
         var reads = new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), leadership);
         var handlers = new KafkaHandlerTable();
         handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());
-        handlers.add(OffsetFetch.API, new GroupOffsetHandler(rejectingCoordinator(), reads.metadata())::fetch);
+        handlers.add(
+                OffsetFetch.API,
+                (request, call) -> new OffsetFetchHandler(rejectingCoordinator(), request, call).lookUpNext());
         var metrics = new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime);
         var protocol = new KafkaProtocol(
                 handlers,

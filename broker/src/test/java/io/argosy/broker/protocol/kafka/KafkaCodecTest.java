@@ -229,8 +229,8 @@ class KafkaCodecTest {
     void responseThatRepeatsALargeValueIsLimited() {
         var partition = new OffsetFetch.ResponsePartition(0, 0, 0, "x".repeat(4096), KafkaError.NONE);
         var topic = new OffsetFetch.ResponseTopic("t", Collections.nCopies(65_536, partition));
-        assertThatThrownBy(() ->
-                        encode(OffsetFetch.API, 7, 1, new OffsetFetch.Response(0, List.of(topic), KafkaError.NONE)))
+        assertThatThrownBy(() -> encode(
+                        OffsetFetch.API, 7, 1, new OffsetFetch.Response(0, List.of(topic), KafkaError.NONE, List.of())))
                 .isInstanceOf(InvalidFrameException.class);
     }
 

@@ -80,7 +80,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.RESTORED,
                         "Kafka: a committed offset loses its leader epoch",
-                        "protocol/kafka/GroupOffsetHandler.java",
+                        "protocol/kafka/OffsetCommitHandler.java",
                         "offset.epoch(),",
                         "-1,",
                         106),

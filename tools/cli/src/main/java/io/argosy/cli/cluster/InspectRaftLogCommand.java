@@ -42,6 +42,7 @@ import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.broker.state.group.StoreMembers;
 import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
@@ -383,6 +384,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             + stored.generation().number() + " phase="
                             + stored.generation().phase() + " members="
                             + stored.generation().members().size();
+                }
+                case STORE_MEMBERS -> {
+                    StoreMembers stored = StoreMembers.decode(payload);
+                    yield "group=" + stored.changed().group() + " epoch="
+                            + stored.changed().generation().number() + " changed="
+                            + stored.changed().generation().members().size() + " removed="
+                            + stored.removedIds().size();
                 }
                 case RECORD_CONSUMERS ->
                     UpdateConsumerMetadata.decode(payload).changes().size() + " consumer records";

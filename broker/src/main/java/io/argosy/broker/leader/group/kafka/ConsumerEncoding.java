@@ -1,23 +1,25 @@
 package io.argosy.broker.leader.group.kafka;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.group.MemberState;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
 /**
- * Reads the topics and queues from the subscriptions and assignments of Kafka consumers. All versions begin alike. The
+ * Converts the subscriptions and assignments of the classic protocol. All versions begin alike. The
  * bytes are opaque to the rebalance itself, so malformed ones are no error and name nothing.
  */
 final class ConsumerEncoding {
-    private static final String PROTOCOL_TYPE = "consumer";
+    static final String PROTOCOL_TYPE = "consumer";
     private static final int TOPICS_MAX = 65_536;
 
     private ConsumerEncoding() {}
@@ -39,6 +41,24 @@ final class ConsumerEncoding {
             }
             return queues;
         });
+    }
+
+    /** Returns version 0 of an assignment. */
+    static ByteString encodeAssignment(Map<MemberState.Topic, List<Integer>> topics) {
+        int size = Short.BYTES + 2 * Integer.BYTES;
+        for (var topic : topics.entrySet()) {
+            size += Short.BYTES
+                    + topic.getKey().name().length()
+                    + Integer.BYTES * (1 + topic.getValue().size());
+        }
+        ByteBuffer out = ByteBuffer.allocate(size).putShort((short) 0).putInt(topics.size());
+        topics.forEach((topic, indexes) -> {
+            out.putShort((short) topic.name().length()).put(topic.name().getBytes(StandardCharsets.US_ASCII));
+            out.putInt(indexes.size());
+            indexes.forEach(out::putInt);
+        });
+        int noUserData = -1;
+        return ByteString.copyFrom(out.putInt(noUserData).flip());
     }
 
     private static <V> Map<String, V> readTopics(

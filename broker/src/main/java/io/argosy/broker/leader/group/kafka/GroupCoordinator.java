@@ -16,6 +16,7 @@ import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
 import io.argosy.broker.api.GroupCoordinatorApi.SyncRequest;
 import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
@@ -30,30 +31,37 @@ import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator.Assignment;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.broker.state.group.StoreMembers;
+import io.argosy.raft.Membership;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link GroupCoordinatorApi} with one {@link RebalancingGroup} for each consumer group that has members, and
+ * Implements {@link GroupCoordinatorApi} with one {@link KafkaGroup} for each consumer group that has members, and
  * connects these to the log. Requests that concern topics go to the broker group that hosts them.
  */
 public final class GroupCoordinator implements GroupCoordinatorApi {
@@ -66,7 +74,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     private final LeaseContext context;
     private final GroupOffsets groupOffsets;
     private final KafkaMembership members;
-    private final Map<String, RebalancingGroup> groups;
+    private final Map<String, KafkaGroup> groups;
     private final ConsumerGroupRegistry registry;
     private final LocalOffsetService local;
     private final OffsetHost host;
@@ -149,31 +157,121 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                 request.protocols(),
                 topics);
         String name = request.group();
-        Consumer<RebalancingGroup> join = group -> {
-            local.admitTopics(caller, name, topics);
-            group.join(request, profile, completion);
-        };
         serve(
                 caller,
                 name,
                 completion,
-                group -> forwarder()
-                        .ifPresentOrElse(
-                                hosts -> hosts.admit(
-                                        caller, name, topics, completion, () -> serve(caller, name, completion, join)),
-                                () -> join.accept(group)));
+                any -> admit(
+                        caller,
+                        name,
+                        topics,
+                        completion,
+                        group -> switchTo(RebalancingGroup.class, group, this::newRebalancingGroup)
+                                .join(request, profile, completion)));
+    }
+
+    /** Runs the action once all hosts have admitted Kafka consumers to the topics. Call it within {@link #serve}. */
+    private void admit(
+            Caller caller,
+            String name,
+            List<String> topics,
+            GroupCompletion<?> completion,
+            Consumer<KafkaGroup> action) {
+        Consumer<KafkaGroup> admitHere = group -> {
+            local.admitTopics(caller, name, topics);
+            action.accept(group);
+        };
+        forwarder()
+                .ifPresentOrElse(
+                        hosts -> {
+                            var unused = hosts.checkAdmission(caller, name, topics)
+                                    .thenAccept(error -> serve(caller, name, completion, group -> {
+                                        if (error.isPresent()) {
+                                            throw error.get();
+                                        }
+                                        admitHere.accept(group);
+                                    }));
+                        },
+                        () -> admitHere.accept(Objects.requireNonNull(groups.get(name))));
+    }
+
+    /** Changes the protocol of a consumer group for a member that joins, unless the other protocol has members. */
+    private <G extends KafkaGroup> G switchTo(
+            Class<G> protocol, KafkaGroup current, BiFunction<String, GroupGeneration, G> factory) {
+        if (protocol.isInstance(current)) {
+            return protocol.cast(current);
+        }
+        if (!current.isIdle()) {
+            throw current.error(
+                    Reason.OTHER_PROTOCOL,
+                    "has members with another group.protocol: this consumer waits until they have left");
+        }
+        current.close();
+        G next = factory.apply(current.name, current.description().emptied());
+        groups.put(current.name, next);
+        return next;
+    }
+
+    /** Returns the consumer group for a request that only its members may send. */
+    private <G extends KafkaGroup> G requireProtocol(Class<G> protocol, KafkaGroup group) {
+        if (!protocol.isInstance(group)) {
+            throw group.unknownMember();
+        }
+        return protocol.cast(group);
+    }
+
+    @Override
+    public void reconcile(CallContext caller, ReconcileRequest request, GroupCompletion<ReconcileResult> completion) {
+        Membership membership = request.membership();
+        boolean joins = membership.generation() == JOIN_EPOCH;
+        Consumer<KafkaGroup> heartbeat = group -> (joins
+                        ? switchTo(ReconcilingGroup.class, group, this::newReconcilingGroup)
+                        : requireProtocol(ReconcilingGroup.class, group))
+                .heartbeat(caller, request, completion);
+        serve(caller, membership.group(), completion, group -> {
+            groupOffsets
+                    .features()
+                    .disabledReason(Feature.KAFKA_CONSUMER_PROTOCOL)
+                    .ifPresent(reason -> {
+                        throw new GroupError(Reason.UNSUPPORTED_PROTOCOL, reason);
+                    });
+            if (membership.generation() > JOIN_EPOCH) {
+                checkUndoneMember(caller, membership, group);
+            }
+            List<String> topics = new ArrayList<>();
+            for (String topic : membership.generation() < 0
+                    ? List.<String>of()
+                    : request.topics().orElse(List.of())) {
+                if (groupOffsets.mayRead(caller, topic)) {
+                    topics.add(topic);
+                } else if (ResourceNames.topicNameError(topic).isEmpty()) {
+                    throw new GroupError(Reason.FORBIDDEN_TOPIC, "this user may not subscribe to topic " + topic);
+                }
+            }
+            // A member's session must not depend on the hosts of the topics that it already reads.
+            topics.removeIf(topic -> !joins && group.topics().contains(topic));
+            if (joins || !topics.isEmpty()) {
+                admit(caller, group.name, topics, completion, heartbeat);
+            } else {
+                heartbeat.accept(group);
+            }
+        });
     }
 
     @Override
     public void sync(CallContext caller, SyncRequest request, GroupCompletion<SyncResult> completion) {
-        serve(caller, request.membership().group(), completion, group -> group.sync(request, completion));
+        serve(
+                caller,
+                request.membership().group(),
+                completion,
+                group -> requireProtocol(RebalancingGroup.class, group).sync(request, completion));
     }
 
     @Override
     public void heartbeat(CallContext caller, Membership membership, GroupCompletion<EmptyResult> completion) {
         serve(caller, membership.group(), completion, group -> {
             checkUndoneMember(caller, membership, group);
-            group.heartbeat(membership);
+            requireProtocol(RebalancingGroup.class, group).heartbeat(membership);
             completion.complete(EmptyResult.DONE);
         });
     }
@@ -195,7 +293,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             GroupCompletion<Map<QueueName, BrokerError>> completion) {
         String name = membership.group();
         serve(caller, name, completion, group -> {
-            Optional<String> memberId = admitCommitter(caller, membership, group, group::admitCommit);
+            Optional<String> memberId =
+                    admitCommitter(caller, membership, group, offsets.keySet(), /* transactional= */ false);
             progress.chargeCommit(caller, name, offsets);
             forwarder()
                     .ifPresentOrElse(
@@ -220,16 +319,19 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             GroupCompletion<?> completion,
             Consumer<GroupOffsets.CheckedCommit> action) {
         serve(caller, membership.group(), completion, group -> {
-            Optional<String> memberId = admitCommitter(caller, membership, group, group::admitTransactionalCommit);
+            Optional<String> memberId =
+                    admitCommitter(caller, membership, group, offsets.keySet(), /* transactional= */ true);
             local.stage(caller, membership.group(), memberId, offsets, completion, action);
         });
     }
 
     /** Throws unless the caller may commit, and returns its member ID if it is a member. */
     private Optional<String> admitCommitter(
-            Caller caller, Membership claimed, RebalancingGroup group, Predicate<Membership> admitsAsMember) {
+            Caller caller, Membership claimed, KafkaGroup group, Set<QueueName> queues, boolean transactional) {
         checkUndoneMember(caller, claimed, group);
-        return admitsAsMember.test(claimed) ? Optional.of(claimed.member().memberId()) : Optional.empty();
+        return group.admitCommit(claimed, queues, transactional)
+                ? Optional.of(claimed.member().memberId())
+                : Optional.empty();
     }
 
     /** Returns whether this broker group coordinates consumer groups and transactions. Thread-safe. */
@@ -280,7 +382,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             names.map(Set::stream)
                     .orElseGet(() -> Stream.concat(context.groupTable().groups().stream(), groups.keySet().stream()))
                     .forEach(name -> {
-                        RebalancingGroup active = groups.get(name);
+                        KafkaGroup active = groups.get(name);
                         if (active != null && active.isInUse()) {
                             found.put(name, active.description());
                         } else if (context.groupTable().exists(name)) {
@@ -313,16 +415,12 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         public void onCancel(Runnable action) {}
     }
 
-    private void serve(Caller caller, String name, GroupCompletion<?> completion, Consumer<RebalancingGroup> action) {
+    private void serve(Caller caller, String name, GroupCompletion<?> completion, Consumer<KafkaGroup> action) {
         serve(caller, Action.SUBSCRIBE, name, completion, action);
     }
 
     private void serve(
-            Caller caller,
-            Action needed,
-            String name,
-            GroupCompletion<?> completion,
-            Consumer<RebalancingGroup> action) {
+            Caller caller, Action needed, String name, GroupCompletion<?> completion, Consumer<KafkaGroup> action) {
         progress.runAsLeader(completion, () -> {
             syncLeadership();
             if (epoch == NO_EPOCH) {
@@ -343,7 +441,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     /** Records a member that a restore has removed, and rejects its later requests without a generation. */
-    private void checkUndoneMember(Caller caller, Membership claimed, RebalancingGroup group) {
+    private void checkUndoneMember(Caller caller, Membership claimed, KafkaGroup group) {
         // The restore of another broker group raises the coordinator epoch.
         if (epoch == BrokerGroupDirectory.FIRST_EPOCH
                 && groupOffsets.restorePoints().firstIndexAfter(0).isEmpty()) {
@@ -357,13 +455,22 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         }
     }
 
-    private RebalancingGroup load(String name) {
-        return new RebalancingGroup(
-                name,
-                context.groupTable().generation(name),
-                progress.loop(),
-                context.memory().accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS),
-                new GroupEnvironment(name));
+    private KafkaGroup load(String name) {
+        GroupGeneration stored = context.groupTable().generation(name);
+        return stored.isAssignedByBroker() ? newReconcilingGroup(name, stored) : newRebalancingGroup(name, stored);
+    }
+
+    private RebalancingGroup newRebalancingGroup(String name, GroupGeneration stored) {
+        return new RebalancingGroup(name, stored, progress.loop(), memory(), new GroupEnvironment(name));
+    }
+
+    private ReconcilingGroup newReconcilingGroup(String name, GroupGeneration stored) {
+        var topics = new ClusterTopics(name, context, groupOffsets, local, this::forwarder);
+        return new ReconcilingGroup(name, stored, progress.loop(), memory(), new GroupEnvironment(name), topics);
+    }
+
+    private LeaderMemoryBudget.Account memory() {
+        return context.memory().accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS);
     }
 
     private void discardIfIdle(String name) {
@@ -407,7 +514,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         return members.assignments(group, groupOffsets.clusterView());
     }
 
-    private final class GroupEnvironment implements RebalancingGroup.Environment {
+    private final class GroupEnvironment implements KafkaGroup.Environment {
         private final String name;
 
         GroupEnvironment(String name) {
@@ -423,8 +530,19 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
 
         @Override
         public void store(GroupGeneration generation, Consumer<Boolean> listener) {
-            StoreGeneration command =
-                    new StoreGeneration(context.clock().millis(), members.term, name, generation, epoch);
+            propose(commandOf(generation), generation.members(), listener);
+        }
+
+        @Override
+        public void storeChanges(GroupGeneration changed, List<String> removedIds, Consumer<Boolean> listener) {
+            propose(new StoreMembers(commandOf(changed), removedIds), changed.members(), listener);
+        }
+
+        private StoreGeneration commandOf(GroupGeneration generation) {
+            return new StoreGeneration(context.clock().millis(), members.term, name, generation, epoch);
+        }
+
+        private void propose(Command command, List<Member> stored, Consumer<Boolean> listener) {
             members.protectUnreadMessages(name);
             progress.onCommit(earlier -> {
                 if (earlier.isDone()) {
@@ -434,7 +552,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                                     Boolean.class,
                                     outcome -> progress.loop().execute(() -> {
                                         if (outcome.isDone()) {
-                                            chargeMembers(command);
+                                            chargeMembers(command, stored);
                                         }
                                         forwarder().ifPresent(hosts -> hosts.sendMembers(name));
                                         listener.accept(outcome instanceof Outcome.Done<Boolean> done && done.result());
@@ -445,8 +563,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             });
         }
 
-        private void chargeMembers(StoreGeneration command) {
-            List<Member> stored = command.generation().members();
+        private void chargeMembers(Command command, List<Member> stored) {
             int bytes = LogWriteMeter.ENTRY_BYTES + command.encode().remaining();
             for (Member member : stored) {
                 context.logWrites()

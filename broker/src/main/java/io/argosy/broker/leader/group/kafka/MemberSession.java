@@ -92,12 +92,7 @@ final class MemberSession {
 
     /** @throws BrokerError if the member's user could not reserve that many more bytes */
     void requireMemory(long bytes) {
-        if (bytes > 0) {
-            if (!memory.tryReserve(bytes)) {
-                throw BrokerError.retryLater("the leader has no memory for more consumers of this user: close some");
-            }
-            memory.release(bytes);
-        }
+        KafkaGroup.requireMemory(memory, bytes);
     }
 
     void open(long nowNanos) {

@@ -62,26 +62,20 @@ final class OffsetForwarder {
     }
 
     /**
-     * Runs the action unless a host has or expects consumers of another protocol. Every join must ask, because the host
-     * may have been unreachable when the members first subscribed.
+     * Returns a {@link GroupError} or a {@link BrokerError} if a host has or expects consumers of another protocol. Every join
+     * must ask, because the host may have been unreachable when the members first subscribed.
      */
-    void admit(Caller caller, String group, List<String> topics, GroupCompletion<?> join, Runnable action) {
+    CompletableFuture<Optional<RuntimeException>> checkAdmission(Caller caller, String group, List<String> topics) {
         Division division = new Division(
                 Kind.ADMIT,
                 cluster.view(),
                 caller,
                 group,
                 withoutOffsets(topics.stream().map(topic -> new QueueName(topic, 0))));
-        var unused = division.forward().thenAccept(result -> {
-            if (result.conflict().isPresent()) {
-                join.reject(new GroupError(
-                        Reason.INCOMPATIBLE_PROTOCOL, result.conflict().get()));
-            } else {
-                result.rejection()
-                        .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)
-                        .ifPresentOrElse(join::reject, action);
-            }
-        });
+        return division.forward()
+                .thenApply(result -> result.conflict()
+                        .<RuntimeException>map(conflict -> new GroupError(Reason.INCOMPATIBLE_PROTOCOL, conflict))
+                        .or(() -> result.rejection().filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)));
     }
 
     /** @param local commits the offsets of this broker group. If it throws, nothing is forwarded */

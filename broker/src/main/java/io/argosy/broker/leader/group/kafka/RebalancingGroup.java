@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.group.kafka;
 
-import static io.argosy.broker.api.GroupCoordinatorApi.GROUP_BYTES_MAX;
 import static io.argosy.broker.api.GroupCoordinatorApi.NO_GENERATION;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +13,7 @@ import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.state.group.GroupGeneration;
@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -40,14 +39,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The state machine of one consumer group during one Raft term; see the package documentation. A request that is
- * rejected at once throws a {@link GroupError} or a {@link BrokerError}.
- */
-final class RebalancingGroup {
+/** A consumer group with the classic protocol. */
+final class RebalancingGroup extends KafkaGroup {
     private static final Logger log = LoggerFactory.getLogger(RebalancingGroup.class);
 
-    static final int MEMBERS_MAX = 1000;
     private static final int SESSION_MILLIS_MIN = 6000;
     private static final int SESSION_MILLIS_MAX = 1_800_000;
     private static final int PROTOCOLS_MAX = 100;
@@ -55,24 +50,6 @@ final class RebalancingGroup {
     /** The protocol type outlives the members, so no memory budget covers it. */
     private static final int PROTOCOL_TYPE_CHARS_MAX = 255;
 
-    /** The effects of the state machine. */
-    interface Environment {
-        /** Returns an ID that no leader has returned before. */
-        String newMemberId(String prefix);
-
-        /** Writes the state after all accepted commits, and tells the listener on the event loop whether it is stored. */
-        void store(GroupGeneration generation, Consumer<Boolean> listener);
-
-        /** Called for a new member, and whenever a member joins again. */
-        void onJoined(Member member);
-
-        void onRemoved(Member member, boolean timedOut);
-
-        /** Called when {@link #isIdle} has become true. */
-        void onIdle();
-    }
-
-    private final String name;
     private final EventLoop loop;
     private final LeaderMemoryBudget.Account memory;
     private final Environment environment;
@@ -83,7 +60,6 @@ final class RebalancingGroup {
     /** The consumers that have received a member ID, and have yet to join with it. */
     private final Map<String, MemberSession> candidates = new LinkedHashMap<>();
 
-    private final Map<String, Integer> subscriberCounts = new ConcurrentHashMap<>();
     private int generation;
     private Phase phase;
     private String protocolType;
@@ -98,7 +74,7 @@ final class RebalancingGroup {
             EventLoop loop,
             LeaderMemoryBudget.Account memory,
             Environment environment) {
-        this.name = name;
+        super(name);
         this.loop = loop;
         this.memory = memory;
         this.environment = environment;
@@ -131,29 +107,27 @@ final class RebalancingGroup {
     }
 
     /** Unlike {@link #snapshot}, this includes the members that wait for their first generation. */
+    @Override
     GroupGeneration description() {
         return new GroupGeneration(generation, phase, protocolType, protocol, assignorId, members());
     }
 
+    @Override
     List<Member> members() {
         return members.values().stream().map(MemberSession::toMember).toList();
     }
 
-    /** Returns a thread-safe view of the topics that the members subscribe to. */
-    Set<String> topics() {
-        return subscriberCounts.keySet();
-    }
-
+    @Override
     boolean isInUse() {
         return !members.isEmpty() || !writer.isCurrent();
     }
 
-    /** Returns whether this object can be discarded, because the log has all of its state. */
+    @Override
     boolean isIdle() {
         return !isInUse() && candidates.isEmpty();
     }
 
-    /** Ends the waiting requests after a loss of leadership. */
+    @Override
     void close() {
         timer.cancel();
         writer.close();
@@ -214,19 +188,14 @@ final class RebalancingGroup {
 
     private void requireSpace(MemberSession member, @Nullable MemberSession replaced) {
         if (replaced == null && members.size() + candidates.size() >= MEMBERS_MAX) {
-            throw error(Reason.GROUP_FULL, "has " + MEMBERS_MAX + " members, which is the limit: close some");
+            throw tooManyMembers();
         }
-        requireDataFits(member.dataBytes() - (replaced == null ? 0 : replaced.dataBytes()));
+        requireRoomFor(member.dataBytes() - (replaced == null ? 0 : replaced.dataBytes()));
         member.requireMemory(member.heapBytes() - (replaced == null ? 0 : replaced.heapBytes()));
     }
 
-    private void requireDataFits(long moreBytes) {
-        if (sessions().mapToLong(MemberSession::dataBytes).sum() + moreBytes > GROUP_BYTES_MAX) {
-            throw error(
-                    Reason.GROUP_FULL,
-                    "would have more than " + GROUP_BYTES_MAX
-                            + " bytes of subscriptions and assignments: divide its topics among several consumer groups");
-        }
+    private void requireRoomFor(long moreBytes) {
+        requireDataFits(sessions().mapToLong(MemberSession::dataBytes).sum() + moreBytes);
     }
 
     private void admit(
@@ -312,7 +281,7 @@ final class RebalancingGroup {
         long bytes = members.keySet().stream()
                 .mapToLong(id -> assignments.getOrDefault(id, ByteString.EMPTY).size())
                 .sum();
-        requireDataFits(bytes);
+        requireRoomFor(bytes);
         assignor.requireMemory(MemberSession.heapBytesOf(bytes));
         members.forEach((id, member) -> member.assign(assignments.getOrDefault(id, ByteString.EMPTY)));
         enter(Phase.STABLE);
@@ -328,7 +297,7 @@ final class RebalancingGroup {
         }
     }
 
-    /** Returns whether the generation's members are gone without a rebalance, which would have begun a later generation. */
+    @Override
     boolean lacksMembersOf(int claimedGeneration) {
         return members.isEmpty() && claimedGeneration >= generation;
     }
@@ -338,37 +307,23 @@ final class RebalancingGroup {
         rejectDuring(Phase.JOINING);
     }
 
-    /**
-     * Throws unless the caller may commit now. Members still own their queues while they are asked to join.
-     *
-     * @return whether the caller is a member
-     */
-    boolean admitCommit(Membership membership) {
-        if (membership.generation() < 0 && members.isEmpty()) {
+    /** Members still own their queues while they are asked to join. A producer cannot retry during a rebalance. */
+    @Override
+    boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional) {
+        if (isCommitOfNonMember(membership, !members.isEmpty(), transactional)) {
             return false;
         }
-        requireGeneration(membership);
-        rejectDuring(Phase.ASSIGNING);
-        return true;
-    }
-
-    /** Like {@link #admitCommit}. A producer may omit the member, and cannot retry during a rebalance. */
-    boolean admitTransactionalCommit(Membership membership) {
-        if (membership.generation() < 0
-                && (members.isEmpty() || membership.member().equals(new MemberName("", "")))) {
-            return false;
-        }
-        requireGeneration(membership);
-        return true;
-    }
-
-    private void requireGeneration(Membership membership) {
         if (generation == 0) {
             throw error(Reason.STALE_GENERATION, "has no generation: join it first");
         }
         renewSession(membership);
+        if (!transactional) {
+            rejectDuring(Phase.ASSIGNING);
+        }
+        return true;
     }
 
+    @Override
     void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion) {
         List<Optional<GroupError>> errors = new ArrayList<>();
         for (MemberName claimed : leaving) {
@@ -419,7 +374,7 @@ final class RebalancingGroup {
     /** Adds a session. The previous one is that of the same member, or of a static member before its restart. */
     private void put(MemberSession member, @Nullable MemberSession previous) {
         member.open(loop.nanoTime());
-        member.profile.topics().forEach(topic -> subscriberCounts.merge(topic, 1, Integer::sum));
+        addSubscriber(member.profile.topics());
         members.put(member.id, member);
         if (!member.instanceId.isEmpty()) {
             staticMembers.put(member.instanceId, member);
@@ -435,10 +390,7 @@ final class RebalancingGroup {
 
     private void closeSession(MemberSession session, GroupError error, boolean timedOut) {
         session.close(request -> request.reject(error));
-        session.profile
-                .topics()
-                .forEach(topic ->
-                        subscriberCounts.computeIfPresent(topic, (same, count) -> count == 1 ? null : count - 1));
+        removeSubscriber(session.profile.topics());
         staticMembers.remove(session.instanceId, session);
         if (members.remove(session.id, session)) {
             environment.onRemoved(session.toMember(), timedOut);
@@ -577,17 +529,5 @@ final class RebalancingGroup {
 
     private GroupError rebalancing() {
         return error(Reason.REBALANCING, "is rebalancing: join it again");
-    }
-
-    GroupError unknownMember() {
-        return error(Reason.UNKNOWN_MEMBER, "does not have this consumer as a member: join it first");
-    }
-
-    private GroupError fenced() {
-        return error(Reason.FENCED, "has a newer member with the same instance ID: give each consumer its own");
-    }
-
-    private GroupError error(Reason reason, String problem) {
-        return new GroupError(reason, "consumer group " + name + " " + problem);
     }
 }

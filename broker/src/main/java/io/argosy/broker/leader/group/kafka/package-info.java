@@ -1,7 +1,9 @@
 /**
- * Coordinates consumer groups that use Kafka's classic rebalance protocol. The members join a <i>generation</i>, one of
- * them (the <i>assignor</i>, which Kafka calls the group leader) divides the queues, and the coordinator distributes the
- * result. Everything here runs on the {@code consume} thread unless it is marked thread-safe.
+ * Coordinates the consumer groups of Kafka consumers. Everything here runs on the {@code consume} thread unless it is marked
+ * thread-safe.
+ *
+ * <p>In the classic protocol ({@code RebalancingGroup}), the members join a <i>generation</i>, one of them (the
+ * <i>assignor</i>, which Kafka calls the group leader) divides the queues, and the coordinator distributes the result.
  *
  * <pre>
  * phase      ends when                                 next phase   at its deadline
@@ -14,7 +16,16 @@
  * <p>A consumer group without members is stable. A phase's deadline is the longest rebalance timeout of the members. A
  * static member may miss the deadline of JOINING, provided that another member has joined.
  *
- * <p>A join, sync or leave request succeeds only when the state that it reports is in the log, after all offset commits
+ * <p>In the consumer protocol of KIP-848 ({@code ReconcilingGroup}), the {@code TargetPlanner} computes a <i>target</i> for each
+ * member, which raises the consumer group's epoch. A heartbeat then moves its member towards that target:
+ *
+ * <pre>
+ * the member                          its response
+ * has queues outside its target       omits them. It keeps its epoch, and is removed at its rebalance timeout
+ * reports that it has released them   has the new epoch, and the queues of its target that no other member owns
+ * </pre>
+ *
+ * <p>A request that changes a member succeeds only when the state that it reports is in the log, after all offset commits
  * that were accepted before. A new leader thus knows every member and generation that a client knows. It continues in
  * the stored phase, and restarts all deadlines.
  *

@@ -1,0 +1,137 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupCoordinatorApi;
+import io.argosy.broker.api.GroupCoordinatorApi.MemberName;
+import io.argosy.broker.api.GroupCoordinatorApi.Membership;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.GroupError.Reason;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.broker.state.group.GroupGeneration.Member;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The state machine of one consumer group during one Raft term, in one of Kafka's two protocols; see the package documentation.
+ * A request that is rejected at once throws a {@link GroupError} or a {@link BrokerError}.
+ */
+abstract sealed class KafkaGroup permits RebalancingGroup, ReconcilingGroup {
+
+    static final int MEMBERS_MAX = 1000;
+
+    /** The effects of the state machine. */
+    interface Environment {
+        /** Returns an ID that no leader has returned before. */
+        String newMemberId(String prefix);
+
+        /** Writes the state after all accepted commits, and tells the listener on the event loop whether it is stored. */
+        void store(GroupGeneration generation, Consumer<Boolean> listener);
+
+        /** Like {@link #store}, but leaves the stored members alone that are neither in the generation nor removed. */
+        void storeChanges(GroupGeneration changed, List<String> removedIds, Consumer<Boolean> listener);
+
+        /** Called for a new member, and whenever a member's profile is replaced. */
+        void onJoined(Member member);
+
+        void onRemoved(Member member, boolean timedOut);
+
+        /** Called when {@link #isIdle} has become true. */
+        void onIdle();
+    }
+
+    final String name;
+    private final Map<String, Integer> subscriberCounts = new ConcurrentHashMap<>();
+
+    KafkaGroup(String name) {
+        this.name = name;
+    }
+
+    /** Returns the current state, which may not be stored yet. */
+    abstract GroupGeneration description();
+
+    abstract List<Member> members();
+
+    /** Returns whether the consumer group has members, or had some whose removal is not in the log yet. */
+    abstract boolean isInUse();
+
+    /** Returns whether this object can be discarded, because the log has all of its state. */
+    abstract boolean isIdle();
+
+    /** Ends the waiting requests after a loss of leadership. */
+    abstract void close();
+
+    /** Returns whether the generation's members are gone without a later generation, as only after a restore. */
+    abstract boolean lacksMembersOf(int claimedGeneration);
+
+    /**
+     * Throws unless the caller may commit offsets of the queues now.
+     *
+     * @return whether the caller is a member
+     */
+    abstract boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional);
+
+    abstract void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion);
+
+    /** Returns a thread-safe view of the topics that the members subscribe to. */
+    Set<String> topics() {
+        return subscriberCounts.keySet();
+    }
+
+    void addSubscriber(Collection<String> topics) {
+        topics.forEach(topic -> subscriberCounts.merge(topic, 1, Integer::sum));
+    }
+
+    void removeSubscriber(Collection<String> topics) {
+        topics.forEach(
+                topic -> subscriberCounts.computeIfPresent(topic, (same, count) -> count == 1 ? null : count - 1));
+    }
+
+    /** Anybody can commit for a consumer group without members, and a producer need not name the member. */
+    static boolean isCommitOfNonMember(Membership claimed, boolean hasMembers, boolean transactional) {
+        return claimed.generation() < 0
+                && (!hasMembers || (transactional && claimed.member().equals(new MemberName("", ""))));
+    }
+
+    GroupError tooManyMembers() {
+        return error(Reason.GROUP_FULL, "has " + MEMBERS_MAX + " members, which is the limit: close some");
+    }
+
+    void requireDataFits(long bytes) {
+        if (bytes > GroupCoordinatorApi.GROUP_BYTES_MAX) {
+            throw error(
+                    Reason.GROUP_FULL,
+                    "would have more than " + GroupCoordinatorApi.GROUP_BYTES_MAX
+                            + " bytes of subscriptions and assignments: divide its topics among several consumer groups");
+        }
+    }
+
+    /** @throws BrokerError if the user of the account could not reserve that many more bytes */
+    static void requireMemory(LeaderMemoryBudget.Account memory, long bytes) {
+        if (bytes > 0) {
+            if (!memory.tryReserve(bytes)) {
+                throw BrokerError.retryLater("the leader has no memory for more consumers of this user: close some");
+            }
+            memory.release(bytes);
+        }
+    }
+
+    GroupError unknownMember() {
+        return error(Reason.UNKNOWN_MEMBER, "does not have this consumer as a member: join it first");
+    }
+
+    GroupError fenced() {
+        return error(Reason.FENCED, "has a newer member with the same instance ID: give each consumer its own");
+    }
+
+    GroupError error(Reason reason, String problem) {
+        return new GroupError(reason, "consumer group " + name + " " + problem);
+    }
+}

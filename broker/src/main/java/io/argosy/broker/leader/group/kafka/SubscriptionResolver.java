@@ -1,0 +1,167 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BoundedPattern;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.cluster.ClusterView.Location;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.group.kafka.PartitionAssignor.Subscriber;
+import io.argosy.broker.leader.group.kafka.PartitionAssignor.TopicSize;
+import io.argosy.broker.state.group.GroupGeneration.Member;
+import io.argosy.broker.state.group.MemberState.Partition;
+import io.argosy.broker.state.group.MemberState.Subscription;
+import io.argosy.broker.state.group.MemberState.Topic;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BinaryOperator;
+
+/**
+ * Finds the topics of all broker groups that members have subscribed to, and that their users may read. Thread-safe.
+ *
+ * @param ownUuid the UUID of this broker group
+ */
+record SubscriptionResolver(
+        TopicCatalog catalog, ResourceAuthorizer authorizer, Optional<UUID> ownUuid, Executor workers) {
+
+    /** After about ten milliseconds at worst, a pattern lets the worker run other tasks. */
+    static final long STEPS_PER_TASK = 1_000_000;
+
+    /** @param subscribers in the order of the members */
+    record Selection(List<TopicSize> topics, List<Subscriber> subscribers) {}
+
+    /** Completes on a worker. */
+    CompletableFuture<Selection> resolve(ClusterView view, List<Member> members, Set<String> excludedTopics) {
+        return CompletableFuture.supplyAsync(() -> candidates(view, members, excludedTopics), workers)
+                .thenCompose(topics -> {
+                    Map<String, BitSet> matches = new HashMap<>();
+                    CompletableFuture<?> matched = CompletableFuture.completedFuture(null);
+                    for (String regex : patternsOf(members)) {
+                        BitSet found = matches.computeIfAbsent(regex, absent -> new BitSet());
+                        matched = matched.thenComposeAsync(
+                                previous -> match(BoundedPattern.compile(regex), topics, 0, found), workers);
+                    }
+                    return matched.thenApplyAsync(done -> select(topics, matches, members), workers);
+                });
+    }
+
+    private static Subscription subscriptionOf(Member member) {
+        return member.state().orElseThrow().subscription();
+    }
+
+    private static List<String> patternsOf(List<Member> members) {
+        return members.stream()
+                .map(member -> subscriptionOf(member).pattern())
+                .filter(regex -> !regex.isEmpty())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the existing topics that a member could select, sorted by name. */
+    private List<TopicSize> candidates(ClusterView view, List<Member> members, Set<String> excludedTopics) {
+        Map<String, TopicSize> assigned = new HashMap<>();
+        Set<String> names = new TreeSet<>();
+        for (Member member : members) {
+            names.addAll(member.profile().topics());
+            for (Partition partition : member.state().orElseThrow().target()) {
+                assigned.merge(
+                        partition.topic().name(),
+                        new TopicSize(partition.topic(), partition.index() + 1),
+                        BinaryOperator.maxBy(Comparator.comparingInt(TopicSize::partitionCount)));
+            }
+        }
+        if (!patternsOf(members).isEmpty()) {
+            catalog.all().forEach(topic -> names.add(topic.name()));
+            view.peers().forEach(peer -> names.addAll(peer.topics().keySet()));
+        }
+        names.removeAll(excludedTopics);
+        return names.stream()
+                .filter(name -> ResourceNames.topicNameError(name).isEmpty())
+                .flatMap(name -> find(view, name, Optional.ofNullable(assigned.get(name))).stream())
+                .toList();
+    }
+
+    /** @param assigned stays valid while the topic's host is unknown, so that an outage moves no partition */
+    private Optional<TopicSize> find(ClusterView view, String name, Optional<TopicSize> assigned) {
+        Optional<TopicView> local = catalog.topic(name);
+        Location location = view.locate(name, local);
+        if (location.error().isPresent()) {
+            return location.error().get().code() == ErrorCode.HA_NOT_AVAILABLE ? assigned : Optional.empty();
+        }
+        if (location.peer().isPresent()) {
+            Peer peer = location.peer().get();
+            var hosted = Objects.requireNonNull(peer.topics().get(name));
+            return Optional.of(sized(name, peer.listing().uuid(), hosted.topicId(), hosted.queueCount()));
+        }
+        return local.flatMap(topic -> ownUuid.map(host -> sized(name, host, topic.topicId(), topic.queueCount()))
+                .or(() -> assigned));
+    }
+
+    private static TopicSize sized(String name, UUID host, int topicId, int queueCount) {
+        return new TopicSize(new Topic(name, ClusterMetadataApi.topicUuid(host, topicId)), queueCount);
+    }
+
+    /** As in Kafka's clients, a pattern does not select internal topics. */
+    private CompletableFuture<BitSet> match(BoundedPattern pattern, List<TopicSize> topics, int from, BitSet found) {
+        long steps = 0;
+        for (int i = from; i < topics.size(); i++) {
+            if (steps >= STEPS_PER_TASK) {
+                return CompletableFuture.completedFuture(i)
+                        .thenComposeAsync(next -> match(pattern, topics, next, found), workers);
+            }
+            String name = topics.get(i).topic().name();
+            steps += pattern.stepsMax(name);
+            found.set(i, !ResourceNames.isInternalTopic(name) && pattern.matches(name));
+        }
+        return CompletableFuture.completedFuture(found);
+    }
+
+    private Selection select(List<TopicSize> topics, Map<String, BitSet> matches, List<Member> members) {
+        record Reader(String user, Subscription subscription) {}
+        Map<Reader, BitSet> selections = new HashMap<>();
+        List<Subscriber> subscribers = new ArrayList<>();
+        for (Member member : members) {
+            BitSet selected = selections.computeIfAbsent(
+                    new Reader(member.profile().user(), subscriptionOf(member)),
+                    reader -> readableTopics(
+                            topics, member, matches.getOrDefault(reader.subscription.pattern(), new BitSet())));
+            subscribers.add(
+                    new Subscriber(selected, member.state().orElseThrow().target()));
+        }
+        return new Selection(topics, subscribers);
+    }
+
+    private BitSet readableTopics(List<TopicSize> topics, Member member, BitSet matched) {
+        Set<String> named = new HashSet<>(subscriptionOf(member).topics());
+        Caller caller = callerOf(member);
+        BitSet selected = new BitSet();
+        for (int i = 0; i < topics.size(); i++) {
+            String name = topics.get(i).topic().name();
+            selected.set(i, (matched.get(i) || named.contains(name)) && authorizer.mayRead(caller, name));
+        }
+        return selected;
+    }
+
+    static Caller callerOf(Member member) {
+        return new ForwardedCaller(
+                member.profile().user(), member.id(), member.profile().address());
+    }
+}

@@ -1,0 +1,152 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.state.group.GroupGeneration.Member;
+import io.argosy.broker.state.group.MemberState.Partition;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the target assignment of one {@link ReconcilingGroup} current. One computation runs at a time, mostly on a worker. If
+ * the members change meanwhile, its result is discarded.
+ */
+final class TargetPlanner {
+    private static final Logger log = LoggerFactory.getLogger(TargetPlanner.class);
+
+    /** Topics and permissions can change without a request to the consumer group. */
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** The planner's access to the topics of the cluster. */
+    interface Topics {
+        /** @param fresh whether the other broker groups must have reported after this call */
+        CompletableFuture<ClusterView> view(boolean fresh);
+
+        SubscriptionResolver resolver();
+
+        /**
+         * Tells the listener, on the event loop, which topics the consumer group may not start to read, and why. The others
+         * are free only until the listener returns.
+         */
+        void admit(Map<String, Caller> subscriberByTopic, Consumer<Map<String, String>> listener);
+    }
+
+    /** @param version the {@link #memberChanges} that it reflects */
+    private record Plan(long version, Map<String, Set<Partition>> targetsById, Map<String, Caller> newTopics) {}
+
+    private final ReconcilingGroup group;
+    private final EventLoop loop;
+    private final Topics topics;
+    private long memberChanges = 1;
+    private long plannedChanges;
+    private boolean running;
+    private boolean closed;
+    private long endedNanos;
+    private Set<String> reportedConflicts = Set.of();
+
+    TargetPlanner(ReconcilingGroup group, EventLoop loop, Topics topics) {
+        this.group = group;
+        this.loop = loop;
+        this.topics = topics;
+    }
+
+    /** Returns whether the target lags behind the members. */
+    boolean isOutdated() {
+        return plannedChanges != memberChanges;
+    }
+
+    void onMembersChanged() {
+        memberChanges++;
+        refreshIfDue();
+    }
+
+    void refreshIfDue() {
+        if (!running && (isOutdated() || loop.nanoTime() - endedNanos >= REFRESH_NANOS)) {
+            running = true;
+            continueOnLoop(topics.view(isOutdated()), view -> compute(view, Set.of()));
+        }
+    }
+
+    void close() {
+        closed = true;
+    }
+
+    private void compute(ClusterView view, Set<String> conflicts) {
+        long version = memberChanges;
+        // A static member keeps its position when it restarts.
+        List<Member> members = group.members().stream()
+                .sorted(Comparator.comparing(Member::instanceId).thenComparing(Member::id))
+                .toList();
+        PartitionAssignor assignor = group.assignor();
+        var computed = topics.resolver().resolve(view, members, conflicts).thenApply(selection -> {
+            List<Set<Partition>> targets = assignor.assign(selection.topics(), selection.subscribers());
+            Plan plan = new Plan(version, new TreeMap<>(), new TreeMap<>());
+            for (int i = 0; i < members.size(); i++) {
+                Member member = members.get(i);
+                if (!targets.get(i).equals(selection.subscribers().get(i).previous())) {
+                    plan.targetsById.put(member.id(), targets.get(i));
+                    Caller caller = SubscriptionResolver.callerOf(member);
+                    targets.get(i)
+                            .forEach(partition ->
+                                    plan.newTopics.put(partition.topic().name(), caller));
+                }
+            }
+            return plan;
+        });
+        continueOnLoop(computed, plan -> {
+            plan.newTopics.keySet().removeAll(group.topics());
+            topics.admit(plan.newTopics, rejected -> finish(plan, view, conflicts, rejected));
+        });
+    }
+
+    /** A pattern omits the topics that are rejected, because an error would stop the consumers of all others. */
+    private void finish(Plan plan, ClusterView view, Set<String> conflicts, Map<String, String> rejected) {
+        if (closed) {
+            return;
+        }
+        if (plan.version != memberChanges) {
+            running = false;
+            refreshIfDue();
+        } else if (rejected.isEmpty()) {
+            reportedConflicts = conflicts;
+            end();
+            group.retarget(plan.targetsById);
+        } else {
+            rejected.forEach((topic, reason) -> {
+                if (!reportedConflicts.contains(topic)) {
+                    log.warn("a pattern omits a topic: {} group={} topic={}", reason, group.name, topic);
+                }
+            });
+            Set<String> all = new HashSet<>(conflicts);
+            all.addAll(rejected.keySet());
+            compute(view, all);
+        }
+    }
+
+    private void end() {
+        running = false;
+        plannedChanges = memberChanges;
+        endedNanos = loop.nanoTime();
+    }
+
+    private <T> void continueOnLoop(CompletableFuture<T> step, Consumer<T> next) {
+        var unused = step.whenComplete((result, failure) -> loop.execute(() -> {
+            if (failure != null) {
+                log.error("cannot assign the partitions; retrying group={}", group.name, failure);
+                end();
+            } else if (!closed) {
+                next.accept(result);
+            }
+        }));
+    }
+}
