@@ -32,6 +32,7 @@ public final class FrameSuite {
             "produce", ProduceScenarios.class,
             "fetch", FetchScenarios.class,
             "group", GroupScenarios.class,
+            "consumerProtocol", ConsumerProtocolScenarios.class,
             "transaction", TransactionScenarios.class,
             "offset", OffsetScenarios.class);
 
@@ -42,6 +43,7 @@ public final class FrameSuite {
             "compaction", CompactionScenarios.class,
             "transactionAdmin", TransactionAdminScenarios.class,
             "groupAdmin", GroupAdminScenarios.class,
+            "consumerProtocolAdmin", ConsumerProtocolAdminScenarios.class,
             "sasl", SaslScenarios.class,
             "permission", PermissionScenarios.class);
 

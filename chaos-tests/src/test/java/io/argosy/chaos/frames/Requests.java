@@ -21,7 +21,9 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -45,10 +47,11 @@ final class Requests {
 
     private Requests() {}
 
-    /** The highest version that the scenarios use. */
+    /** The highest version that the scenarios use, unless they name one. */
     static int highestVersion(ApiKeys api) {
         return switch (api) {
             case DESCRIBE_CLUSTER, CONSUMER_GROUP_HEARTBEAT, SASL_HANDSHAKE, INCREMENTAL_ALTER_CONFIGS -> 1;
+            case CONSUMER_GROUP_DESCRIBE -> 1;
             case SASL_AUTHENTICATE, ALTER_CONFIGS, DELETE_GROUPS, DELETE_RECORDS, LIST_TRANSACTIONS -> 2;
             case CREATE_PARTITIONS -> 3;
             case ADD_PARTITIONS_TO_TXN -> 3;
@@ -172,5 +175,17 @@ final class Requests {
                 .setGroupId(group)
                 .setTopics(List.of(
                         new OffsetFetchRequestTopic().setName(topic.name()).setPartitionIndexes(partitions)));
+    }
+
+    /** Needs version 8 or later. */
+    static OffsetFetchRequestData committedOfGroups(OffsetFetchRequestGroup... groups) {
+        return new OffsetFetchRequestData().setGroups(List.of(groups));
+    }
+
+    static OffsetFetchRequestGroup offsetsOf(String group, Topic topic) {
+        return new OffsetFetchRequestGroup()
+                .setGroupId(group)
+                .setTopics(List.of(
+                        new OffsetFetchRequestTopics().setName(topic.name()).setPartitionIndexes(List.of(0))));
     }
 }
