@@ -43,9 +43,8 @@ final class ConsumerProtocolAdminScenarios {
         for (String state : List.of("stable", "Reconciling")) {
             s.observe("filter " + state, list(s, group, new ListGroupsRequestData().setStatesFilter(List.of(state))));
         }
-        ReconcilingMember ranged = new ReconcilingMember(s, topic)
-                .matching(topic.name())
-                .with(join -> join.setServerAssignor("range"));
+        ReconcilingMember ranged =
+                new ReconcilingMember(s, topic).matching(topic.name()).with(join -> join.setServerAssignor("range"));
         s.ask("range and a pattern", describe(ranged.stable().group()));
         s.ask("classic group", describe(new Member(s, topic).stable().group()));
         String withOffsets = s.group();
@@ -98,7 +97,8 @@ final class ConsumerProtocolAdminScenarios {
     }
 
     static void memberRemoval(Scenario s) {
-        ReconcilingMember a = new ReconcilingMember(s, s.topic()).instance("first").stable();
+        ReconcilingMember a =
+                new ReconcilingMember(s, s.topic()).instance("first").stable();
         ReconcilingMember b = a.admit(a.peer("b"));
         s.ask("unknown member", remove(a, new MemberIdentity().setMemberId("nobody")));
         s.ask("unknown instance ID", remove(a, new MemberIdentity().setGroupInstanceId("unknown")));

@@ -126,7 +126,8 @@ final class ConsumerProtocolScenarios {
     }
 
     static void staticMembers(Scenario s) {
-        ReconcilingMember a = new ReconcilingMember(s, s.topic()).instance("first").stable();
+        ReconcilingMember a =
+                new ReconcilingMember(s, s.topic()).instance("first").stable();
         ReconcilingMember other = a.admit(a.peer("other"));
         ReconcilingMember successor = a.peer("successor").instance("first");
         s.observe("heartbeat without the instance ID", a.outcome(a.brief()));
@@ -180,7 +181,8 @@ final class ConsumerProtocolScenarios {
             ReconcilingMember member = new ReconcilingMember(s, topic).matching(pattern);
             s.observe("pattern '" + pattern + "'", s.errors(s.call(member.full().setSubscribedTopicNames(null))));
         }
-        ReconcilingMember both = new ReconcilingMember(s, s.topic()).with(join -> join.setSubscribedTopicRegex(topic.name()));
+        ReconcilingMember both =
+                new ReconcilingMember(s, s.topic()).with(join -> join.setSubscribedTopicRegex(topic.name()));
         s.ask("names and a pattern", both.own(2 * FrameSuite.PARTITIONS).full());
     }
 

@@ -96,7 +96,13 @@ final class ResponseFormatter {
         }
         return switch (name) {
             case "errorCode" -> Errors.forCode(Short.parseShort(text)).name();
-            case "partitionSize", "totalBytes", "usableBytes", "memberEpoch", "groupEpoch", "assignmentEpoch", "heartbeatIntervalMs" -> Long.parseLong(text) > 0 ? "SOME" : text;
+            case "partitionSize",
+                    "totalBytes",
+                    "usableBytes",
+                    "memberEpoch",
+                    "groupEpoch",
+                    "assignmentEpoch",
+                    "heartbeatIntervalMs" -> Long.parseLong(text) > 0 ? "SOME" : text;
             case "port" -> text.equals(String.valueOf(port)) ? "PORT" : text;
             case "producerId" -> text.startsWith("-") ? text : "ID";
             default -> value instanceof String ? formatText(text) : text;
