@@ -105,12 +105,25 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     public void begin(Caller caller, Claim claim, Optional<String> group, Completion<TransactionOutcome> completion) {
         serve(caller, claim, completion, () -> {
             group.ifPresent(name -> groups.offsets().authorize(caller, Action.SUBSCRIBE, name));
-            // A deposed leader can be wrong here, but the applier checks every later batch and step again.
             if (table.isOpen(claim)) {
+                confirmOpen(claim, completion);
+            } else {
+                propose(caller, TransactionCommand.begin(nowMillis(), claim), outcome -> outcome.complete(completion));
+            }
+        });
+    }
+
+    /**
+     * A deposed leader can still see the previous transaction as open, which has the same epoch in the old protocol. Without a BEGIN,
+     * the producer's next batch would get a fatal error.
+     */
+    private void confirmOpen(Claim claim, Completion<TransactionOutcome> completion) {
+        var unused = proposer.confirmLeadership().whenComplete((index, failure) -> {
+            if (failure == null && table.isOpen(claim)) {
                 completion.complete(
                         new TransactionOutcome(TransactionOutcome.Status.DONE, claim.producerId(), claim.epoch()));
             } else {
-                propose(caller, TransactionCommand.begin(nowMillis(), claim), outcome -> outcome.complete(completion));
+                completion.notLeader(); // The client retries, also if only its transaction has ended meanwhile.
             }
         });
     }
