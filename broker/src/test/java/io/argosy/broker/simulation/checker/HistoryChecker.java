@@ -21,6 +21,7 @@ public final class HistoryChecker {
     private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends, expiry);
     private final ChosenIdChecker chosenIds = new ChosenIdChecker();
     private final KafkaChecker kafka = new KafkaChecker();
+    private final KafkaTransactionChecker transactions = new KafkaTransactionChecker(this::addTraceLine);
     private Optional<PriorityChecker> priorities = Optional.empty();
     private final BackupChecker backup = new BackupChecker();
     private final RetentionChecker retention = new RetentionChecker(deliveryChecker);
@@ -493,7 +494,10 @@ public final class HistoryChecker {
         } catch (RuleViolation unfinished) {
             return Optional.of(unfinished);
         }
-        return deliveryChecker.findUndelivered(now).or(compaction::findUnfinished);
+        return deliveryChecker
+                .findUndelivered(now)
+                .or(compaction::findUnfinished)
+                .or(transactions::findUnfinished);
     }
 
     /** Returns the events of the affected message, of its consumers and of the broker group. */
@@ -530,6 +534,10 @@ public final class HistoryChecker {
 
     public KafkaChecker kafka() {
         return kafka;
+    }
+
+    public KafkaTransactionChecker transactions() {
+        return transactions;
     }
 
     public BackupChecker backup() {

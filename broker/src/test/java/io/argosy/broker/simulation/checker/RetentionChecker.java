@@ -129,8 +129,8 @@ public final class RetentionChecker {
         topic(name).isFloodTopic = true;
     }
 
-    /** An operator has deleted the topic or shortened its retention. */
-    void excludeTopicFromChecks(String name) {
+    /** Permits every deletion from the topic, for example because an operator has shortened its retention. */
+    public void excludeTopicFromChecks(String name) {
         uncheckedTopics.add(name);
     }
 

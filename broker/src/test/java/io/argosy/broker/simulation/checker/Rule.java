@@ -124,6 +124,23 @@ public enum Rule {
     RESTORED(
             "concepts/guarantees.md#restore-and-forced-recovery",
             "A consumer that runs through a restore skips no message that is acknowledged afterwards."),
+    TXN_ISOLATED(
+            "guides/kafka-transactions.md#rules",
+            "No consumer receives a record of an open or aborted Kafka transaction."),
+    TXN_COMPLETE(
+            "guides/kafka-transactions.md#rules",
+            "Every consumer receives all records of a committed Kafka transaction, each at one offset."),
+    TXN_OFFSETS(
+            "guides/kafka-transactions.md#rules",
+            "A Kafka transaction commits its consumer offsets exactly if it commits its records."),
+    TXN_OUTCOME(
+            "guides/kafka-transactions.md#rules",
+            "A Kafka producer learns the true outcome of its transaction, and gets no fatal error unless it is fenced."),
+    TXN_STABLE_OFFSET(
+            "guides/kafka-transactions.md#rules", "The stable offset passes no record of an open Kafka transaction."),
+    TXN_PROGRESS(
+            "guides/kafka-transactions.md#rules",
+            "Every Kafka transaction ends, and the stable offset and all consumers then pass its records."),
     PRIORITY(
             "concepts/guarantees.md#ordering",
             "A receive gets no message of a priority topic while one of a higher level waits."),

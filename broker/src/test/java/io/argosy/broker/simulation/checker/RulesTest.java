@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.CompactionChecker.Write;
+import io.argosy.broker.simulation.checker.KafkaTransactionChecker.Transaction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each rule cites the documentation, and the checker detects a history that violates it. */
 class RulesTest {
+
+    private static final Queue ORDERS = new Queue("orders", 0);
 
     private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
             Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().onEntryFoundInJournal(1, false)),
@@ -284,6 +287,36 @@ class RulesTest {
                 checker.compaction().onReaderStarted("R", new Queue("table", 0));
                 checker.livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
+            Map.entry(Rule.TXN_ISOLATED, checker -> {
+                sendInTransaction(checker);
+                readTransactionalRecord(checker);
+            }),
+            Map.entry(Rule.TXN_COMPLETE, checker -> {
+                commit(checker, sendInTransaction(checker));
+                checker.transactions().onRead("R", ORDERS, List.of(), 1);
+            }),
+            Map.entry(Rule.TXN_OFFSETS, checker -> {
+                Transaction transaction = sendInTransaction(checker);
+                checker.transactions().onOffsetStaged(transaction);
+                commit(checker, transaction);
+                checker.transactions().onOffsetLookedUp("app", 1, "");
+            }),
+            Map.entry(Rule.TXN_OUTCOME, checker -> {
+                Transaction transaction = sendInTransaction(checker);
+                checker.transactions().onCommitRequested(transaction);
+                checker.transactions().onOutcomeReported(transaction, false);
+                readTransactionalRecord(checker);
+            }),
+            Map.entry(Rule.TXN_STABLE_OFFSET, checker -> {
+                Transaction transaction = sendInTransaction(checker);
+                checker.transactions().onStableOffset(ORDERS, 1);
+                commit(checker, transaction);
+            }),
+            Map.entry(Rule.TXN_PROGRESS, checker -> {
+                sendInTransaction(checker);
+                checker.transactions().onReaderStarted("R", ORDERS);
+                checker.livenessViolation().ifPresent(RulesTest::throwViolation);
+            }),
             Map.entry(Rule.FILE_MAJORITY, checker -> checker.onHistoryFileCommitted("7", 1, 3)),
             Map.entry(
                     Rule.FILES_CONVERGE,
@@ -338,6 +371,22 @@ class RulesTest {
                 .mapToObj(offset -> new Copy(offset, writes.get((int) offset)))
                 .toList();
         compaction.onReplicaRead("1", 9, true, queue, 0, 3, copies);
+    }
+
+    private static Transaction sendInTransaction(HistoryChecker checker) {
+        Transaction transaction = checker.transactions().begin("app", "t1");
+        checker.transactions().onSent(transaction, "r1", "k", ORDERS);
+        checker.transactions().onAcknowledged("r1", 0);
+        return transaction;
+    }
+
+    private static void commit(HistoryChecker checker, Transaction transaction) {
+        checker.transactions().onCommitRequested(transaction);
+        checker.transactions().onOutcomeReported(transaction, true);
+    }
+
+    private static void readTransactionalRecord(HistoryChecker checker) {
+        checker.transactions().onDelivered("R", ORDERS, new KafkaTransactionChecker.Copy(0, "r1"));
     }
 
     private static void throwViolation(RuleViolation violation) {

@@ -31,11 +31,15 @@ import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.Disk;
@@ -134,7 +138,7 @@ final class BrokerSimulation {
         this.script = script;
         this.backup = new SimulatedBackup(this, script.seed());
         this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
-        this.group = new GroupLog(time, this::periodicTaskIntervalNanos, fileObserver::onCommitted, random.split());
+        this.group = new GroupLog(time, this::periodicTaskIntervalNanos, this::onCommitted, random.split());
         for (int i = 1; i <= REPLICAS; i++) {
             group.addMachine(new Machine(this, i, random.split()));
         }
@@ -278,6 +282,15 @@ final class BrokerSimulation {
             open[0]++;
             commitWithRetry(plan::createCommand, index -> open[0]--);
         }
+        if (script.hasKafkaTransactions()) {
+            TransactionalTopics.QUEUES.forEach(queue -> checker()
+                    .transactions()
+                    .addQueue(queue, queue.topic().equals(TransactionalTopics.BALANCES.name())));
+            // The model of retention lacks the sizes of aborted records, so it cannot justify deletions for space.
+            checker().retention().excludeTopicFromChecks(FloodProducer.TOPIC);
+            open[0]++;
+            commitWithRetry(TransactionalTopics.BALANCES::createCommand, index -> open[0]--);
+        }
         script.retentionPlans().forEach((topic, plan) -> {
             open[0]++;
             configureRetention(topic, plan, index -> open[0]--);
@@ -293,6 +306,33 @@ final class BrokerSimulation {
         TopicSettings settings = retentionSettings(Optional.empty(), Optional.of(plan.period()))
                 .withSizeLimit(Optional.of(RetentionSizeLimit.of(plan.queueBytesMax())));
         commitWithRetry(now -> new ConfigureTopic(now, topic, settings), done);
+    }
+
+    private void onCommitted(LogEntry entry) {
+        fileObserver.onCommitted(entry);
+        if (script.hasKafkaTransactions()) {
+            eventOf(entry).ifPresent(checker.transactions()::count);
+        }
+    }
+
+    /** Names the entries that show what a history has exercised. */
+    private static Optional<String> eventOf(LogEntry entry) {
+        if (entry.type() != EntryType.COMMAND) {
+            return Optional.of("elections");
+        }
+        ByteBuffer payload = entry.payload().duplicate();
+        return switch (Command.kindOf(payload)) {
+            case COMMIT_FILES ->
+                Optional.of(
+                        CommitHistoryFiles.decode(payload).compaction().isPresent()
+                                ? "compaction jobs"
+                                : "history jobs");
+            case PRODUCER_TRANSACTION ->
+                TransactionCommand.decode(payload).step() == TransactionCommand.Step.FORCE_ABORT
+                        ? Optional.of("timeouts")
+                        : Optional.empty();
+            default -> Optional.empty();
+        };
     }
 
     private void checkOffsets() {

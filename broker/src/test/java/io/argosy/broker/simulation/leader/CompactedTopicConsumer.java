@@ -2,157 +2,38 @@ package io.argosy.broker.simulation.leader;
 
 import io.argosy.broker.simulation.checker.CompactionChecker;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
-import io.argosy.broker.state.command.RetainedFilter;
-import io.argosy.broker.state.command.StoreConsumerFilters;
-import io.argosy.proto.v2.AckMessageEntry;
-import io.argosy.proto.v2.AckMessageRequest;
-import io.argosy.proto.v2.AckMessageResponse;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.MessageQueue;
-import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.ReceiveMessageResponse;
-import io.argosy.server.session.ClientActivityListener.TopicSubscription;
-import io.argosy.server.session.ClientKind;
-import io.argosy.wire.protocol.LeaseRenewalTerms;
-import io.argosy.wire.protocol.RangeDelivery;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * The only consumer of a consumer group with its name. It acknowledges some responses late or never, so that compaction removes
- * leased messages and those that wait for their redelivery.
- */
-final class CompactedTopicConsumer extends ClientProcess {
+/** Receives a compacted topic with leases, and possibly with a filter. */
+final class CompactedTopicConsumer extends SoleConsumer {
 
-    private static final long POLL_MILLIS = 10_000;
-    private static final long INVISIBLE_MILLIS = 10_000;
-    private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
+    private final CompactedTopicPlan plan;
 
-    private final CompactedTopicPlan topic;
-    private final String tags;
-    private final boolean usesRanges;
-    private final int batchSize;
-
-    CompactedTopicConsumer(
-            BrokerSimulation simulation, String name, CompactedTopicPlan topic, SplittableRandom random) {
-        super(simulation, name, random);
-        this.topic = topic;
-        this.tags = List.of("*", "*", "a", "a || b").get(random.nextInt(4));
-        this.usesRanges = random.nextInt(3) == 0;
-        this.batchSize = random.nextBoolean() ? 32 : 2 + random.nextInt(8);
-    }
-
-    @Override
-    String language() {
-        return usesRanges ? PushConsumer.ARGOSY_LANGUAGE : "JAVA";
-    }
-
-    @Override
-    void register(BrokerProcess replica) {
-        var clients = replica.leader().clients();
-        clients.onActivity(name, usesRanges ? ClientKind.PUSH_CONSUMER : ClientKind.SIMPLE_CONSUMER, name);
-        clients.onSubscriptions(name, List.of(new TopicSubscription(topic.name(), false, tags)));
-    }
-
-    @Override
-    void start() {
-        simulation.checker().recordEvent(name + " subscribes to " + tags + (usesRanges ? " with ranges" : ""));
-        checker().addGroup(name, tag -> tags.equals("*") || (!tag.isEmpty() && tags.contains(tag)));
-        topic.queues().forEach(queue -> checker().onReaderStarted(name, queue));
-        super.start();
-        receive();
-        observeOffsets();
+    CompactedTopicConsumer(BrokerSimulation simulation, String name, CompactedTopicPlan plan, SplittableRandom random) {
+        super(simulation, name, plan.name(), List.of("*", "*", "a", "a || b").get(random.nextInt(4)), random);
+        this.plan = plan;
     }
 
     private CompactionChecker checker() {
         return simulation.checker().compaction();
     }
 
-    private void receive() {
-        var request = ReceiveMessageRequest.newBuilder()
-                .setGroup(resource(name))
-                .setMessageQueue(MessageQueue.newBuilder().setTopic(resource(topic.name())))
-                .setFilterExpression(tagFilter(tags))
-                .setLongPollingTimeout(duration(POLL_MILLIS))
-                .setBatchSize(batchSize);
-        if (usesRanges) {
-            LeaseRenewalTerms.setRenewalFlag(RangeDelivery.request(request.setAutoRenew(true), 1 << 20));
-        } else {
-            request.setInvisibleDuration(duration(INVISIBLE_MILLIS));
-        }
-        call(
-                "ReceiveMessage",
-                request.build(),
-                ReceiveMessageResponse.parser(),
-                POLL_MILLIS * VirtualTime.MILLI + RPC_TIMEOUT_NANOS,
-                responses -> process(ReadingClient.messages(responses)),
-                () -> schedule(VirtualTime.SECOND, this::receive));
+    @Override
+    void start() {
+        checker().addGroup(name, tag -> tags.equals("*") || (!tag.isEmpty() && tags.contains(tag)));
+        plan.queues().forEach(queue -> checker().onReaderStarted(name, queue));
+        super.start();
     }
 
-    private void process(List<Message> messages) {
-        var acks = AckMessageRequest.newBuilder().setGroup(resource(name)).setTopic(resource(topic.name()));
-        for (Message message : messages) {
-            var queue = new Queue(topic.name(), message.getSystemProperties().getQueueId());
-            checker()
-                    .onDelivered(
-                            name, simulation.group().lastIndex(), queue, KeyedMessages.copyOf(message), topic.fifo());
-            acks.addEntries(AckMessageEntry.newBuilder()
-                    .setMessageId(ReadingClient.idOf(message))
-                    .setReceiptHandle(ReadingClient.receiptHandleOf(message)));
-        }
-        boolean isSlow = random.nextInt(4) == 0
-                && simulation.time().millis() < simulation.script().durationMillis() - 2 * INVISIBLE_MILLIS;
-        if (!messages.isEmpty() && (!isSlow || usesRanges || random.nextBoolean())) {
-            schedule(
-                    isSlow ? random.nextLong(INVISIBLE_MILLIS * VirtualTime.MILLI) : 0,
-                    () -> acknowledge(acks.build()));
-        }
-        schedule(random.nextLong(isSlow ? 8 * VirtualTime.SECOND : 200 * VirtualTime.MILLI), this::receive);
+    @Override
+    void onDelivered(Queue queue, Message message) {
+        checker().onDelivered(name, simulation.group().lastIndex(), queue, KeyedMessages.copyOf(message), plan.fifo());
     }
 
-    private void acknowledge(AckMessageRequest acks) {
-        Runnable retry = () -> schedule(VirtualTime.SECOND, () -> acknowledge(acks));
-        call(
-                "AckMessage",
-                acks,
-                AckMessageResponse.parser(),
-                RPC_TIMEOUT_NANOS,
-                responses -> {
-                    if (responses.get(0).getStatus().getCodeValue() >= Code.TOO_MANY_REQUESTS_VALUE) {
-                        retry.run();
-                    }
-                },
-                retry);
-    }
-
-    private void observeOffsets() {
-        simulation
-                .leader()
-                .flatMap(leader -> leader.state().consumerGroups().group(name))
-                .ifPresent(group -> group.queues()
-                        .forEach(progress -> checker()
-                                .onCommitted(
-                                        name,
-                                        simulation.group().lastIndex(),
-                                        new Queue(topic.name(), progress.queueId()),
-                                        progress.baseOffset())));
-        simulation.leader().filter(any -> !tags.equals("*")).ifPresent(this::dropAssumedFilter);
-        schedule(VirtualTime.SECOND, this::observeOffsets);
-    }
-
-    /**
-     * A new leader assumes an earlier consumer without a filter if its predecessor has not stored this one's yet. Unmatched
-     * messages then hold back the offset for a day, unless an operator drops the assumed filter.
-     */
-    private void dropAssumedFilter(BrokerProcess leader) {
-        int topicId = leader.state().topics().topic(topic.name()).orElseThrow().topicId();
-        if (leader.state().consumerGroups().retainedFilters(name, topicId).stream()
-                .anyMatch(filter -> filter.expression().equals("*"))) {
-            simulation.checker().recordEvent("an operator drops the filter * of " + name);
-            var drop = new StoreConsumerFilters(
-                    simulation.timeOfDayMillis(), name, topicId, List.of(new RetainedFilter(false, "*", 0)));
-            leader.proposeAsOperator(drop.encode(), result -> {});
-        }
+    @Override
+    void onCommitted(Queue queue, long offset) {
+        checker().onCommitted(name, simulation.group().lastIndex(), queue, offset);
     }
 }

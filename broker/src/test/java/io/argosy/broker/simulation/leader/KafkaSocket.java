@@ -8,6 +8,9 @@ import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ResponseHeaderData;
@@ -23,13 +26,44 @@ final class KafkaSocket {
     private final long latencyNanos;
     private final long closeAtNanos;
     private final Deque<Consumer<ByteBufferAccessor>> responseReaders = new ArrayDeque<>();
+    private final boolean hasOneRequest;
+    private Runnable onArrival = () -> {};
 
     KafkaSocket(BrokerProcess process) {
+        this(process, 0, false);
+    }
+
+    private KafkaSocket(BrokerProcess process, long delayNanos, boolean hasOneRequest) {
+        this.hasOneRequest = hasOneRequest;
         this.process = process;
         this.channel = process.kafkaPort().connect();
-        this.latencyNanos = process.simulation().group().networkDelayNanos();
-        this.closeAtNanos = process.nanoTime() + TIMEOUT_NANOS;
+        this.latencyNanos = process.simulation().group().networkDelayNanos() + delayNanos;
+        this.closeAtNanos = process.nanoTime() + delayNanos + TIMEOUT_NANOS;
         process.runAfter(latencyNanos, () -> poll(VirtualTime.MILLI));
+    }
+
+    /**
+     * Connects to a replica that acts as the leader, even if it is deposed. The connection carries one request, which arrives after
+     * the delay, and the broker may close it instead of responding.
+     */
+    static Optional<KafkaSocket> toPresumedLeader(
+            BrokerSimulation simulation, long delayNanos, SplittableRandom random) {
+        List<BrokerProcess> leaders = simulation.group().machines().stream()
+                .flatMap(machine -> machine.process().stream())
+                .filter(process -> process.leadershipView().isLeader())
+                .toList();
+        return leaders.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new KafkaSocket(leaders.get(random.nextInt(leaders.size())), delayNanos, true));
+    }
+
+    BrokerProcess process() {
+        return process;
+    }
+
+    /** Runs the action just before the broker reads a request. */
+    void onArrival(Runnable action) {
+        onArrival = action;
     }
 
     /** Sends a request. If its response arrives, fills {@code response} with it and passes that to the listener. */
@@ -43,6 +77,7 @@ final class KafkaSocket {
         byte[] frame = KafkaTestClient.frame(request, version, 0, "simulated");
         process.runAfter(latencyNanos, () -> {
             if (channel.isOpen()) {
+                onArrival.run();
                 channel.writeInbound(Unpooled.wrappedBuffer(frame));
             }
         });
@@ -71,10 +106,11 @@ final class KafkaSocket {
             frame.release();
             responseReaders.remove().accept(new ByteBufferAccessor(bytes));
         }
-        if (!channel.isOpen()) {
+        boolean isDone = hasOneRequest && (responseReaders.isEmpty() || !channel.isOpen());
+        if (!isDone && !channel.isOpen()) {
             throw new IllegalStateException("the broker has closed a connection with valid requests");
         }
-        if (process.nanoTime() < closeAtNanos) {
+        if (!isDone && process.nanoTime() < closeAtNanos) {
             process.runAfter(intervalNanos, () -> poll(intervalNanos * 3 / 2));
         } else {
             channel.finishAndReleaseAll();

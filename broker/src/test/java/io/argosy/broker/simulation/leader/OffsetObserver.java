@@ -74,6 +74,10 @@ final class OffsetObserver {
             return;
         }
         endOffsets.put(queue, end);
+        if (isTransactional(topic.name())) {
+            simulation.checker().transactions().onStableOffset(new Queue(topic.name(), queueId), end);
+            return;
+        }
         read(process, topicId, queueId, from, end)
                 .forEach(stored -> reportStoredMessage(topic.name(), queueId, stored));
     }
@@ -160,8 +164,13 @@ final class OffsetObserver {
         return simulation.checker().compaction().isCompacted(topic);
     }
 
+    /** Returns whether only the topic's own readers check it, which also read from followers. */
+    private boolean isTransactional(String topic) {
+        return simulation.checker().transactions().checks(topic);
+    }
+
     private boolean hasDeliveryRules(String topic) {
-        return !FloodProducer.sendsTo(topic) && !isCompacted(topic);
+        return !FloodProducer.sendsTo(topic) && !isCompacted(topic) && !isTransactional(topic);
     }
 
     private void reportDeadLetter(String group, Message message) {
@@ -334,7 +343,7 @@ final class OffsetObserver {
                 readCompactedTopic(replica, topic.topicId());
                 continue;
             }
-            boolean isRead = withFloods || !FloodProducer.sendsTo(topic.name());
+            boolean isRead = !isTransactional(topic.name()) && (withFloods || !FloodProducer.sendsTo(topic.name()));
             for (int queueId = 0; isRead && queueId < topic.queueCount(); queueId++) {
                 long start = queues.minOffset(topic.topicId(), queueId);
                 long end = queues.maxOffset(topic.topicId(), queueId);
@@ -361,7 +370,7 @@ final class OffsetObserver {
         QueueIndex queues = replica.state().queues();
         TopicView topic = replica.state().topics().topic(topicId).orElseThrow();
         long appliedIndex = replica.log().appliedIndex();
-        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+        for (int queueId = 0; isCompacted(topic.name()) && queueId < topic.queueCount(); queueId++) {
             long start = queues.minOffset(topicId, queueId);
             long end = queues.maxOffset(topicId, queueId);
             List<Copy> copies = read(replica, topicId, queueId, start, end).stream()

@@ -49,6 +49,7 @@ record Script(
     private static final long LONG_RUN_MILLIS = 13 * 60_000;
     private static final long OUTAGE_MILLIS = 5 * 60_000;
     private static final long LEASE_SCENARIO_DURATION_MILLIS = 200_000;
+    private static final long KAFKA_TRANSACTIONS_DURATION_MILLIS = 40_000;
     private static final long FLOOD_SCENARIO_DURATION_MILLIS = 120_000;
     /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
     private static final long FLOOD_FAULT_PHASE_MILLIS = 80_000;
@@ -106,7 +107,9 @@ record Script(
         /** New processes of named producers send the same IDs again, within and after the deduplication window. */
         CHOSEN_IDS(40),
         /** Kafka clients produce, fetch, and commit and look up offsets, while leaders change. */
-        KAFKA(40);
+        KAFKA(40),
+        /** Kafka transactions of both protocols commit, abort and time out, while their records leave the log. */
+        KAFKA_TRANSACTIONS(40);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int messagesPerPoisonMessage;
@@ -156,6 +159,9 @@ record Script(
             }
             if (seed % 64 == 42) {
                 return KAFKA;
+            }
+            if (seed % 64 == 20) {
+                return KAFKA_TRANSACTIONS;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -273,6 +279,7 @@ record Script(
         boolean mayBeOlder =
                 !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.HISTORY, Scenario.COMPACTION)
                                 .contains(scenario)
+                        && scenario != Scenario.KAFKA_TRANSACTIONS
                         && !scenario.hasRestore();
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
@@ -287,7 +294,11 @@ record Script(
     }
 
     boolean hasFloodProducer() {
-        return Scenario.of(seed).hasFlood();
+        return Scenario.of(seed).hasFlood() || hasKafkaTransactions();
+    }
+
+    boolean hasKafkaTransactions() {
+        return Scenario.of(seed) == Scenario.KAFKA_TRANSACTIONS;
     }
 
     /** Returns the number of bytes that producers add to each body, so that some backlogs exceed their share. */
@@ -350,6 +361,7 @@ record Script(
                 case OUTAGE -> OUTAGE_MILLIS;
                 case LEASES -> LEASE_SCENARIO_DURATION_MILLIS;
                 case FLOOD, HISTORY, COMPACTION -> FLOOD_SCENARIO_DURATION_MILLIS;
+                case KAFKA_TRANSACTIONS -> KAFKA_TRANSACTIONS_DURATION_MILLIS;
                 case CHOSEN_IDS -> 2 * DEFAULT_RUN_MILLIS;
                 case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
@@ -388,6 +400,10 @@ record Script(
                             1 + random.nextInt(3),
                             new MessagePolicy(ttl, Optional.empty())));
                     addGroup("g1", 3, false);
+                }
+                case KAFKA_TRANSACTIONS -> {
+                    addKafkaTransactionSteps();
+                    return toScript(120_000L + random.nextInt(40_000));
                 }
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
@@ -482,6 +498,10 @@ record Script(
             if (scenario == Scenario.COMPACTION) {
                 addCompactionSteps();
             }
+            return toScript(logBytesMax);
+        }
+
+        private Script toScript(long logBytesMax) {
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention =
                     scenario == Scenario.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
@@ -871,6 +891,56 @@ record Script(
             topics.add(new TopicPlan(KafkaClients.TOPIC, false, 1, true));
             addStep(0, "Kafka clients start", (simulation, random) -> new KafkaClients(simulation, random).run());
             addFaults();
+        }
+
+        /** This theme has its own clients, and a flood that is just large enough to move their records to history files. */
+        private void addKafkaTransactionSteps() {
+            topics.add(TransactionalTopics.ORDERS);
+            retentionPlans.put(
+                    TransactionalTopics.ORDERS.name(),
+                    new RetentionPlan(TopicLimits.RETENTION_FOREVER, RetentionSizeLimit.UNLIMITED));
+            addStep(
+                    0,
+                    "a producer floods the log",
+                    (simulation, random) -> new FloodProducer(simulation, FloodProducer.TOPIC, 0.7, random).start());
+            addStep(0, "plain sends begin", (simulation, random) -> new PlainProducer(simulation, random).start());
+            for (String name : List.of("old1", "old2", "new1", "new2")) {
+                addStep(
+                        0,
+                        name + " begins",
+                        (simulation, random) ->
+                                new TransactionalApplication(simulation, name, name.startsWith("new"), random).start());
+            }
+            for (var queue : TransactionalTopics.QUEUES) {
+                for (var protocol : ReadCommittedReader.Protocol.values()) {
+                    addStep(
+                            0,
+                            "a client reads " + queue + " with " + protocol,
+                            (simulation, random) ->
+                                    new ReadCommittedReader(simulation, queue, protocol, random).start());
+                }
+            }
+            for (String topic : List.of(TransactionalTopics.ORDERS.name(), TransactionalTopics.BALANCES.name())) {
+                addStep(
+                        random.nextBoolean() ? 0 : randomTime(),
+                        "a consumer of " + topic + " begins",
+                        (simulation, random) ->
+                                new ReadCommittedConsumer(simulation, topic + "-group", topic, random).start());
+            }
+            addFaults();
+            addJobFaults(1);
+            for (int i = 3 + random.nextInt(3); i > 0; i--) {
+                addInterruption(randomTime(), Command.Kind.PRODUCER_TRANSACTION);
+            }
+            addStep(
+                    randomTime(),
+                    "the leader stands still",
+                    (simulation, random) ->
+                            simulation.leaderMachine().ifPresent(machine -> simulation.pause(machine, random)));
+            addStep(randomTime(), "the leader hands over", (simulation, random) -> simulation.transferLeadership());
+            if (random.nextInt(4) == 0) {
+                addStep(randomTime(), "all replicas are restored", BrokerSimulation::restoreFromSnapshot);
+            }
         }
 
         private void addChosenIdSteps() {

@@ -2,11 +2,22 @@ package io.argosy.broker.simulation.leader;
 
 import io.argosy.broker.simulation.checker.Rule;
 import io.argosy.broker.simulation.checker.RuleViolation;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The outcome of a script: the violated rule if any, the events that led to it, and a checksum of the log. */
-record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, long eventCount, long checksum) {
+/**
+ * The outcome of a script: the violated rule if any, the events that led to it, and a checksum of the log.
+ *
+ * @param counts the events of Kafka transactions by kind; empty in other themes
+ */
+record ScriptResult(
+        Script script,
+        Optional<Rule> violatedRule,
+        String trace,
+        long eventCount,
+        long checksum,
+        Map<String, Long> counts) {
 
     static ScriptResult of(Script script) {
         BrokerSimulation simulation = new BrokerSimulation(script);
@@ -23,7 +34,8 @@ record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, lo
                 violatedRule.map(RuleViolation::rule),
                 violatedRule.map(simulation.checker()::formatHistory).orElse(""),
                 simulation.time().executedCount(),
-                simulation.group().checksum());
+                simulation.group().checksum(),
+                simulation.checker().transactions().counts());
     }
 
     /** Returns the trace, and the command that reproduces it. */
