@@ -100,6 +100,20 @@ public interface BatchReader {
                     queues.maxOffset(topicId, queueId));
         }
 
+        /** Returns whether a reader may be at the offset, which includes the end of the queue. */
+        public boolean contains(long offset) {
+            return minOffset <= offset && offset <= maxOffset;
+        }
+
+        /** Returns where a reader continues whose offset is out of range. */
+        public long nearest(long offset) {
+            return Math.max(minOffset, Math.min(offset, maxOffset));
+        }
+
+        public String outOfRangeText(long offset) {
+            return "offset " + offset + " is outside of [" + minOffset + ", " + maxOffset + "]";
+        }
+
         /** The placeholder value for a response that does not report the queue's minimum and maximum offsets. */
         public static final Bounds NONE = new Bounds(0, 0);
     }

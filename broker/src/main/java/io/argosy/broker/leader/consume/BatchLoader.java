@@ -41,7 +41,7 @@ public final class BatchLoader {
     private final Executor tailWorkers;
     private final Executor diskWorkers;
     private final BacklogReadThrottle throttle;
-    private final ParkedFetchRegistry waiters = new ParkedFetchRegistry();
+    private final AppendWaiters waiters = new AppendWaiters();
     private final LogIndexLruCache<LogEntry> entryCache = FetchDiskReader.newCache();
     private final Set<Reader> readers = ConcurrentHashMap.newKeySet();
 

@@ -174,10 +174,7 @@ final class BatchReadService implements BatchReader {
         }
 
         private Optional<Result> offsetOutOfRangeResult(Bounds bounds) {
-            String text =
-                    "offset " + offset + " is outside of [" + bounds.minOffset() + ", " + bounds.maxOffset() + "]";
-            long nearest = Math.max(bounds.minOffset(), Math.min(offset, bounds.maxOffset()));
-            return error(ErrorCode.OFFSET_NOT_FOUND, text, nearest, bounds);
+            return error(ErrorCode.OFFSET_NOT_FOUND, bounds.outOfRangeText(offset), bounds.nearest(offset), bounds);
         }
 
         private static Optional<Result> error(ErrorCode code, String text, long nextOffset, Bounds bounds) {

@@ -55,6 +55,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -203,7 +204,7 @@ public final class ConsumeService implements AutoCloseable {
 
     private void subscribeToEvents(LeaseContext leases) {
         term.setExpiredListener(new ExpiredMessageMover(mover)::add);
-        term.setStoppedServingListener(pulls::onTermEnded);
+        term.setStoppedServingListener(() -> pulls.waiters().wakeTopics(any -> true));
         LeadershipView leadership = leases.leadership();
         leases.replicator().onCommitUncertain(() -> term.discardAndReloadState(leadership.view()));
         loop.onIterationEnd(() -> {
@@ -281,7 +282,7 @@ public final class ConsumeService implements AutoCloseable {
         }
         loop.execute(() -> {
             leadershipCheck.deliverNewMessages(topicId, queueId, maxOffset);
-            pulls.onAppended(topicId, queueId, maxOffset);
+            pulls.waiters().onAppended(topicId, queueId, maxOffset);
         });
     }
 
@@ -292,14 +293,12 @@ public final class ConsumeService implements AutoCloseable {
     }
 
     private void dropDeletedTopics() {
-        Set<Integer> gone = new HashSet<>();
-        term.subscriptions().forEach(subscription -> gone.add(subscription.key.topicId()));
-        gone.addAll(pulls.topicsWithPendingPulls());
-        gone.removeIf(topicId -> shared.dependencies().topics().topic(topicId).isPresent());
-        gone.forEach(topicId -> {
-            term.onTopicDeleted(topicId);
-            pulls.onTopicDeleted(topicId);
-        });
+        IntPredicate isDeleted =
+                topicId -> shared.dependencies().topics().topic(topicId).isEmpty();
+        Set<Integer> topicIds = new HashSet<>();
+        term.subscriptions().forEach(subscription -> topicIds.add(subscription.key.topicId()));
+        topicIds.stream().filter(isDeleted::test).forEach(term::onTopicDeleted);
+        pulls.waiters().wakeTopics(isDeleted);
     }
 
     private void runPeriodicMaintenance() {

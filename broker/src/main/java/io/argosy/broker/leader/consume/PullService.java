@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.BatchReader.Bounds;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.DeliveredMessage;
@@ -22,17 +22,11 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,13 +41,13 @@ final class PullService implements PullByOffsetApi {
 
     private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private record QueueKey(int topicId, int queueId) {}
-
     private final ConsumeContext shared;
     private final RecreatedTopicOffsetGuard offsetGuard;
     private final RestoredOffsetGuard restoreGuard;
     private final RemotingGroupRegistry remotingGroups;
-    private final Map<QueueKey, Set<PendingPull>> pullsByQueue = new HashMap<>();
+
+    /** Woken only on the event loop. */
+    private final AppendWaiters waiters = new AppendWaiters();
 
     PullService(
             ConsumeContext shared,
@@ -73,43 +67,8 @@ final class PullService implements PullByOffsetApi {
         shared.progress().runAsLeader(completion, pull::read);
     }
 
-    // ---- on the event loop ----
-
-    void onAppended(int topicId, int queueId, long maxOffset) {
-        List<PendingPull> ready = new ArrayList<>();
-        for (PendingPull pull : pullsByQueue.getOrDefault(new QueueKey(topicId, queueId), Set.of())) {
-            if (maxOffset > pull.nextOffset) {
-                ready.add(pull);
-            }
-        }
-        ready.forEach(pull -> {
-            pull.unpark();
-            pull.resume();
-        });
-    }
-
-    void onTermEnded() {
-        failPendingPulls(queue -> true, pull -> pull.completion.notLeader());
-    }
-
-    List<Integer> topicsWithPendingPulls() {
-        return pullsByQueue.keySet().stream().map(QueueKey::topicId).toList();
-    }
-
-    void onTopicDeleted(int topicId) {
-        failPendingPulls(
-                queue -> queue.topicId == topicId,
-                pull -> pull.completion.reject(TopicAccessChecker.notFound(pull.topic.name())));
-    }
-
-    private void failPendingPulls(Predicate<QueueKey> queues, Consumer<PendingPull> end) {
-        for (PendingPull pull :
-                pullsByQueue.values().stream().flatMap(Set::stream).toList()) {
-            if (queues.test(pull.key())) {
-                pull.unpark();
-                end.accept(pull);
-            }
-        }
+    AppendWaiters waiters() {
+        return waiters;
     }
 
     private final class PendingPull {
@@ -137,8 +96,10 @@ final class PullService implements PullByOffsetApi {
         private final long pollUntilNanos;
         private final Completion<PullResult> completion;
         private final ResponseMemoryReservation memory;
+        /** Present while the pull waits for messages. */
         private Optional<EventLoop.Timer> timeout = Optional.empty();
-        private boolean parked;
+
+        private Runnable stopWaiting = () -> {};
         /** Whether a quorum has confirmed the leadership since the request arrived. */
         private volatile boolean leaderConfirmed;
 
@@ -168,16 +129,29 @@ final class PullService implements PullByOffsetApi {
             this.memory = shared.responseMemory(context);
         }
 
-        /** Continues after new messages have arrived, or fails if the caller's permission was revoked meanwhile. */
-        void resume() {
-            Optional<BrokerError> lost =
-                    shared.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
-            if (lost.isPresent()) {
-                memory.release();
-                completion.reject(lost.get());
+        /** Continues after new messages have arrived, the topic was deleted or the term has ended. */
+        private void onWoken() {
+            TopicAccessChecker access = shared.dependencies().topicAccess();
+            if (access.topics().topic(topic.topicId()).isEmpty()) {
+                unpark();
+                completion.reject(TopicAccessChecker.notFound(topic.name()));
+            } else if (hasMessages()) {
+                unpark();
+                access.revokedPermission(context, topic.name(), group).ifPresentOrElse(completion::reject, this::read);
             } else {
-                read();
+                shared.term().whenLeading(this::awaitAppend, () -> {
+                    unpark();
+                    completion.notLeader();
+                });
             }
+        }
+
+        private boolean hasMessages() {
+            return shared.queueMessages().stableOffset(topic.topicId(), queueId) > nextOffset;
+        }
+
+        private void awaitAppend() {
+            stopWaiting = waiters.add(topic.topicId(), queueId, this::onWoken);
         }
 
         void read() {
@@ -191,52 +165,45 @@ final class PullService implements PullByOffsetApi {
                 respondPaused(pause.get());
                 return;
             }
-            long stable = shared.queueMessages().stableOffset(topic.topicId(), queueId);
-            long max = shared.queueMessages().maxOffset(topic.topicId(), queueId);
-            long min = shared.queueMessages().minOffset(topic.topicId(), queueId);
+            Bounds bounds = Bounds.of(shared.queueMessages(), topic.topicId(), queueId);
+            long min = bounds.minOffset();
             if (requestedOffset > min
                     && clientPosition
                             .filter(position -> position.isOfDeletedTopic(requestedOffset))
                             .isPresent()) {
-                memory.release();
-                completion.complete(PullResult.empty(
+                completeWithout(
                         usesRemotingProtocol ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
                         RecreatedTopicOffsetGuard.topicRecreatedErrorText(
                                 Namespaces.stripPrefix(context.namespace(), topic.name()), requestedOffset, min),
-                        min));
+                        min);
                 return;
             }
             OptionalLong validOffset = offsetAfterRestore();
             if (validOffset.isPresent()) {
-                memory.release();
-                completion.complete(PullResult.empty(
+                completeWithout(
                         ErrorCode.PRECONDITION_FAILED,
                         RestoredOffsetGuard.errorText(requestedOffset),
-                        validOffset.getAsLong()));
+                        validOffset.getAsLong());
                 return;
             }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
-            if (nextOffset > max && !leaderConfirmed) {
+            if (nextOffset > bounds.maxOffset() && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
                 shared.progress().runAfterLeadershipConfirmed(completion, () -> {
                     leaderConfirmed = true;
                     load();
                 });
-            } else if (nextOffset < min || nextOffset > max) {
-                memory.release();
-                long nearest = nextOffset < min ? min : max;
-                completion.complete(PullResult.empty(
-                        ErrorCode.OFFSET_NOT_FOUND,
-                        "offset " + nextOffset + " is outside of [" + min + ", " + max + "]",
-                        nearest));
-            } else if (nextOffset >= stable) {
+            } else if (!bounds.contains(nextOffset)) {
+                completeWithout(
+                        ErrorCode.OFFSET_NOT_FOUND, bounds.outOfRangeText(nextOffset), bounds.nearest(nextOffset));
+            } else if (nextOffset >= bounds.stableOffset()) {
                 memory.release();
                 shared.loop().execute(this::park);
             } else if (!memory.reserve()) {
                 shared.loop().execute(this::awaitMemory);
             } else {
-                CompletableFuture<Void> unused = scanQueue(stable)
+                CompletableFuture<Void> unused = scanQueue(bounds.stableOffset())
                         .thenAcceptAsync(this::onScanned, shared.dependencies().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
@@ -308,7 +275,6 @@ final class PullService implements PullByOffsetApi {
                 // consumer group.
                 nextOffset = Math.max(nextOffset, scan.endOffset());
                 if (shared.loop().nanoTime() - pollUntilNanos >= 0) {
-                    memory.release();
                     clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
                     completeEmpty();
                 } else {
@@ -358,7 +324,7 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void parkWhileLeading() {
-            if (shared.queueMessages().stableOffset(topic.topicId(), queueId) > nextOffset) {
+            if (hasMessages()) {
                 read();
                 return;
             }
@@ -366,14 +332,12 @@ final class PullService implements PullByOffsetApi {
                 completeEmpty();
                 return;
             }
-            Set<PendingPull> others = pullsByQueue.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
-            if (others.size() >= shared.config().longPollsPerSubscriptionMax()
+            if (waiters.count(topic.topicId(), queueId) >= shared.config().longPollsPerSubscriptionMax()
                     || !shared.longPollSlots(context).tryReserve(1)) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
                 return;
             }
-            parked = true;
-            others.add(this);
+            awaitAppend();
             timeout = Optional.of(shared.loop().scheduleAt(pollUntilNanos, () -> {
                 unpark();
                 completeEmpty();
@@ -382,24 +346,21 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void completeEmpty() {
-            completion.complete(PullResult.empty(
-                    ErrorCode.MESSAGE_NOT_FOUND, "no message arrived within the polling time", nextOffset));
+            completeWithout(ErrorCode.MESSAGE_NOT_FOUND, "no message arrived within the polling time", nextOffset);
+        }
+
+        private void completeWithout(ErrorCode code, String text, long continueAt) {
+            memory.release();
+            completion.complete(PullResult.empty(code, text, continueAt));
         }
 
         private void unpark() {
-            if (parked) {
-                parked = false;
+            timeout.ifPresent(timer -> {
+                timer.cancel();
+                stopWaiting.run();
                 shared.longPollSlots(context).release(1);
-                timeout.ifPresent(EventLoop.Timer::cancel);
-                pullsByQueue.computeIfPresent(key(), (key, pulls) -> {
-                    pulls.remove(this);
-                    return pulls.isEmpty() ? null : pulls;
-                });
-            }
-        }
-
-        private QueueKey key() {
-            return new QueueKey(topic.topicId(), queueId);
+            });
+            timeout = Optional.empty();
         }
     }
 }

@@ -216,10 +216,9 @@ final class RecordFetch {
         queue.bounds = Bounds.of(index, queue.topicId, queue.id());
         queue.readableEnd = request.readsUncommitted() ? queue.bounds.maxOffset() : queue.bounds.stableOffset();
         service.requireTopic(queue.topicId);
-        long offset = queue.request.offset();
-        return offset < queue.bounds.minOffset() || offset > queue.bounds.maxOffset()
-                ? Optional.of(new BrokerError(ErrorCode.OFFSET_NOT_FOUND, "the offset is out of range"))
-                : Optional.empty();
+        return queue.bounds.contains(queue.request.offset())
+                ? Optional.empty()
+                : Optional.of(new BrokerError(ErrorCode.OFFSET_NOT_FOUND, "the offset is out of range"));
     }
 
     private boolean hasEnoughBytes() {

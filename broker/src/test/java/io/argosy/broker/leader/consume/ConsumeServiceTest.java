@@ -1114,6 +1114,29 @@ class ConsumeServiceTest {
     }
 
     @Test
+    void waitingPullEndsWithTheTermOrItsTopic() {
+        Sink ofFormerTerm = f.pull(0, 1);
+        f.changeLeader();
+        assertThat(ofFormerTerm.notLeader).isTrue();
+
+        Sink ofDeletedTopic = f.pull(0, 1);
+        f.deleteTopic();
+        f.loop.runUntilIdle();
+        assertThat(ofDeletedTopic.pullStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+    }
+
+    @Test
+    void pullKeepsWaitingAfterAnAppendThatItCannotRead() {
+        Sink waiting = f.pull(0, 1);
+        f.consumeService.onAppended(ConsumingFixture.TOPIC_ID, 1, 0);
+        f.loop.runUntilIdle();
+        assertThat(waiting.hasResponse()).isFalse();
+
+        f.publish(1, 1);
+        assertThat(waiting.pullStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    @Test
     void outOfRangePullReturnsAValidOffset() {
         f.publish(0, 10);
         f.trim(0, 4);

@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
 
 /**
- * Tracks the long-polling fetch requests that wait at the end of each queue, and wakes them when a message arrives.
+ * Tracks the long-polling pulls and fetches that wait at the end of each queue, and wakes them when a message arrives.
  * Thread-safe; waking only schedules work on another thread.
  */
-final class ParkedFetchRegistry implements QueueAppendListener {
+final class AppendWaiters implements QueueAppendListener {
 
     private final ConcurrentHashMap<Long, List<Runnable>> waitersByQueue = new ConcurrentHashMap<>();
 
@@ -26,6 +26,10 @@ final class ParkedFetchRegistry implements QueueAppendListener {
             waiters.remove(waiter);
             return waiters.isEmpty() ? null : waiters;
         });
+    }
+
+    int count(int topicId, int queueId) {
+        return waitersByQueue.getOrDefault(key(topicId, queueId), List.of()).size();
     }
 
     @Override
