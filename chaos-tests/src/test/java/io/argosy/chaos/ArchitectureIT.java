@@ -9,10 +9,14 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +47,8 @@ class ArchitectureIT {
      * much faster than importing all modules into ArchUnit.
      */
     private static final Map<String, String> CLASS_FILES = new TreeMap<>();
+
+    private static final Pattern NETTY_IMPORT = Pattern.compile("import (static )?io\\.grpc\\.netty\\.shaded\\.");
 
     @BeforeAll
     static void readClassPath() throws IOException {
@@ -103,6 +109,42 @@ class ArchitectureIT {
         String store = "io/argosy/archive/s3/";
         assertThat(usersOf("software/amazon/", name -> true)).isNotEmpty().allMatch(name -> name.startsWith(store));
         assertThat(usersOf(store, name -> !name.startsWith(store))).isEmpty();
+    }
+
+    /** These classes are not part of gRPC's API, so each upgrade of gRPC can break their users. */
+    @Test
+    void onlyTheNetworkPackagesImportTheShadedNetty() throws IOException {
+        Set<String> packages = new TreeSet<>();
+        List<Path> roots = new ArrayList<>();
+        for (String parent : List.of("", "client", "libs", "tools")) {
+            try (Stream<Path> modules = Files.list(Path.of(TestCluster.requiredProperty("argosy.home"), parent))) {
+                modules.filter(module -> !module.endsWith("chaos-tests"))
+                        .map(module -> module.resolve("src/main/java"))
+                        .filter(Files::isDirectory)
+                        .forEach(roots::add);
+            }
+        }
+        for (Path root : roots) {
+            try (Stream<Path> files = Files.walk(root)) {
+                for (Path file :
+                        files.filter(path -> path.toString().endsWith(".java")).toList()) {
+                    String source = Files.readString(file);
+                    if (NETTY_IMPORT.matcher(source).find()) {
+                        packages.add(source.replaceFirst("(?s).*?package io\\.argosy\\.([\\w.]+);.*", "$1"));
+                    }
+                }
+            }
+        }
+        assertThat(packages)
+                .containsExactly(
+                        "broker.protocol.kafka",
+                        "client.internal",
+                        "raft.transport",
+                        "server.listener",
+                        "server.remoting",
+                        "wire.auth",
+                        "wire.grpc",
+                        "wire.tls");
     }
 
     @Test

@@ -21,9 +21,8 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
-import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -150,9 +149,8 @@ public final class Namesrv implements AutoCloseable {
             RegistrationService registrations,
             RouteTable table,
             ComponentLifecycle lifecycle) {
-        NettyServerBuilder builder =
-                PeerEndpoints.serverBuilder(config.registrationAddress().resolve(), REGISTRATION_BYTES_MAX);
-        authenticator.enableTlsAndAuthentication(builder);
+        ServerBuilder<?> builder =
+                authenticator.serverBuilder(config.registrationAddress().resolve(), REGISTRATION_BYTES_MAX);
         builder.addService(registrations);
         builder.addService(new RoutesService(table));
         try {

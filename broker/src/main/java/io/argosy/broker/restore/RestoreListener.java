@@ -17,13 +17,12 @@ import io.argosy.proto.v1.SyncStandbyResponse;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
-import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.name.HostPortFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -54,8 +53,7 @@ public final class RestoreListener implements AutoCloseable {
     public RestoreListener(InetSocketAddress listen, RestoringReplica replica, PeerAuthenticator authenticator)
             throws IOException {
         this.replica = replica;
-        NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, REQUEST_BYTES_MAX);
-        authenticator.enableTlsAndAuthentication(builder);
+        ServerBuilder<?> builder = authenticator.serverBuilder(listen, REQUEST_BYTES_MAX);
         server = builder.addService(adminService())
                 .addService(new StandbyService())
                 .build()

@@ -15,11 +15,10 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.BlockingRpcExecutor;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
-import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.Server;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -67,8 +66,7 @@ public final class AdminListener implements AutoCloseable {
         dependencies
                 .stopReasonExchange()
                 .setBroadcaster(report -> broadcastStopReason(dependencies.node(), leaderAdmin, report));
-        NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, REQUEST_BYTES_MAX);
-        authenticator.enableTlsAndAuthentication(builder);
+        ServerBuilder<?> builder = authenticator.serverBuilder(listen, REQUEST_BYTES_MAX);
         authenticator.setPeerRejectionListener(
                 dependencies.authorizer().missingPermissionTracker().auditor()::recordClusterSecretAuthFailure);
         adminExecutor = new BlockingRpcExecutor("admin", THREADS, QUEUED_CALLS_MAX);

@@ -1,9 +1,9 @@
 package io.argosy.broker.protocol.remoting;
 
 import io.argosy.server.remoting.RemotingRouteHandler;
+import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.Replica;
-import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -50,7 +50,7 @@ final class StoreHostResolver {
         long nowMillis = clock.millis();
         if (!name.equals(host)) {
             host = name;
-            address = Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(name));
+            address = PeerEndpoints.parseIpAddress(name);
             refreshAtMillis = address.isEmpty() ? nowMillis : Long.MAX_VALUE;
         }
         if (nowMillis >= refreshAtMillis) {

@@ -36,9 +36,9 @@ import io.argosy.wire.route.GroupUuidInterceptor;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource;
 import io.grpc.Server;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -187,7 +187,7 @@ public final class BrokerClientServer implements AutoCloseable {
         List<NonGrpcProtocol> nonGrpc = new ArrayList<>(dependencies.nonGrpcProtocols());
         remoting.ifPresent(wiring -> nonGrpc.add(0, wiring.dispatcher()));
         StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(services.authorizer());
-        NettyServerBuilder builder = ClientListenerFactory.builder(
+        ServerBuilder<?> builder = ClientListenerFactory.builder(
                         address, dependencies.tls(), services.limits(), NonGrpcProtocol.anyOf(nonGrpc))
                 .intercept(new ArrivalTimeInterceptor(services.clock()))
                 .intercept(new GroupUuidInterceptor(this::localGroupUuid))

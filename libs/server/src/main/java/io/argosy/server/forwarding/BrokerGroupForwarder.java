@@ -8,7 +8,6 @@ import io.argosy.server.listener.ClientPortTls;
 import io.argosy.server.rocketmq.IncomingCall;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerChannels;
-import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
@@ -18,7 +17,6 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,11 +75,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * @param tls the TLS identity with which this server connects to other servers
      */
     public BrokerGroupForwarder(ClientPortTls tls, LongSupplier nanoClock) {
-        this.channels = new PeerChannels(address -> {
-            NettyChannelBuilder channel = PeerEndpoints.channelBuilder(address, RESPONSE_BYTES_MAX);
-            tls.configureChannel(channel);
-            return channel;
-        });
+        this.channels = tls.newPeerChannels(RESPONSE_BYTES_MAX);
         this.nanoClock = nanoClock;
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
             methods.put(method, MarshallerOverrides.withRawBytesMarshaller(method.descriptor()));

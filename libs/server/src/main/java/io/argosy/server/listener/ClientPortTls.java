@@ -2,6 +2,8 @@ package io.argosy.server.listener;
 
 import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.wire.grpc.GaugeRegistry;
+import io.argosy.wire.grpc.PeerChannels;
+import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.PeerTls;
 import io.argosy.wire.tls.PemCodec;
 import io.argosy.wire.tls.PemFiles;
@@ -238,5 +240,14 @@ public final class ClientPortTls {
     /** Configures TLS on a channel to another server's client port. */
     public void configureChannel(NettyChannelBuilder channel) {
         peers.enableTlsToClientPort(channel);
+    }
+
+    /** Returns channels with this TLS identity to other servers' client ports. The caller closes them. */
+    public PeerChannels newPeerChannels(int inboundBytesMax) {
+        return new PeerChannels(address -> {
+            NettyChannelBuilder channel = PeerEndpoints.channelBuilder(address, inboundBytesMax);
+            configureChannel(channel);
+            return channel;
+        });
     }
 }

@@ -11,11 +11,13 @@ import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.wire.auth.ClusterSecret.ProofRole;
 import io.argosy.wire.auth.PeerAuthSession.Challenge;
 import io.argosy.wire.auth.PeerAuthSession.Proof;
+import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.PeerTls;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -23,6 +25,7 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -82,6 +85,13 @@ public final class PeerAuthenticator {
         this.random = random;
         this.rejections = new PeerRejectionLog(nanoClock, credentials::reportRejection);
         secret.onChange(() -> sessions.forEach(session -> session.closeUnlessProofValid(this::isProofValid)));
+    }
+
+    /** Returns the builder of a port that only authenticated peers can use. */
+    public ServerBuilder<?> serverBuilder(InetSocketAddress listen, int inboundBytesMax) {
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, inboundBytesMax);
+        enableTlsAndAuthentication(builder);
+        return builder;
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */

@@ -10,7 +10,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -100,5 +103,10 @@ public final class PeerEndpoints {
                 // Connections to peers ignore the proxy settings of the environment.
                 .proxyDetector(target -> null)
                 .disableRetry();
+    }
+
+    /** Returns the address that a host denotes if it is an IP address. It never looks up a name. */
+    public static Optional<InetAddress> parseIpAddress(String host) {
+        return Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(host));
     }
 }
