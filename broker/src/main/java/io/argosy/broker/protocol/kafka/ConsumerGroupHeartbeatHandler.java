@@ -17,10 +17,12 @@ import io.argosy.broker.protocol.kafka.ConsumerGroupHeartbeat.Response;
 import io.argosy.broker.protocol.kafka.ConsumerGroupHeartbeat.TopicPartitions;
 import io.argosy.broker.state.group.MemberState.Partition;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Handles ConsumerGroupHeartbeat, the only request of a member with {@code group.protocol=consumer}. */
 record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements KafkaHandler<Request, Response> {
@@ -35,11 +37,22 @@ record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements
         Optional<String> problem = problemOf(request, call.version());
         if (problem.isPresent()) {
             call.respond(rejected(call.rejected(KafkaError.INVALID_REQUEST, problem.get()), problem.get()));
-        } else if (request.subscribedTopicNames() == null && request.subscribedTopicRegex() == null) {
+        } else if (!maySubscribe(request)) {
             reconcile(request, call);
         } else {
             call.runWithinQuota(LogWriteMeter.Kind.GENERATIONS, () -> call.execute(() -> subscribe(request, call)));
         }
+    }
+
+    /** Returns whether the request has a field whose change is written to the log. */
+    private static boolean maySubscribe(Request request) {
+        return request.rebalanceTimeoutMs() != UNCHANGED_TIMEOUT
+                || Stream.of(
+                                request.subscribedTopicNames(),
+                                request.subscribedTopicRegex(),
+                                request.serverAssignor(),
+                                request.rackId())
+                        .anyMatch(Objects::nonNull);
     }
 
     private static Optional<String> problemOf(Request request, int version) {

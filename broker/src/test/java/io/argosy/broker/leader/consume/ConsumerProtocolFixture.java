@@ -56,8 +56,8 @@ class ConsumerProtocolFixture extends GroupCoordinatorFixture {
         boolean complete = true;
 
         int intervalMillis;
-        private Set<Partition> assigned = Set.of();
-        private boolean acknowledged;
+        Set<Partition> assigned = Set.of();
+        boolean acknowledged;
 
         Member(String id) {
             this.id = id;

@@ -11,6 +11,7 @@ import static io.argosy.broker.api.GroupError.Reason.UNKNOWN_ASSIGNOR;
 import static io.argosy.broker.api.GroupError.Reason.UNKNOWN_MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.leases.LeaderMemoryAssertions;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.group.GroupGeneration;
@@ -111,6 +112,58 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         a.send(a.epoch);
         assertThat(a.heartbeat()).isEqualTo(OK);
         assertThat(a.partitions()).hasSize(2);
+    }
+
+    @Test
+    void memberThatHasNotStartedAPartitionIsToldThatItHasMoved() {
+        settle(a, b);
+        b.send(-1);
+        a.stuck = true;
+        a.heartbeat();
+        assertThat(a.assigned).hasSize(2);
+
+        b.restart("c");
+        b.heartbeat();
+        a.acknowledged = false;
+        a.heartbeat();
+        assertThat(a.assigned).isEqualTo(a.owned);
+    }
+
+    @Test
+    void partitionThatAMemberNeverReceivedMovesWithoutItsAcknowledgement() {
+        settle(a, b);
+        b.send(-1);
+        a.send(a.epoch);
+        b.restart("c");
+        settle(b, a);
+        assertThat(b.partitions()).hasSize(1);
+    }
+
+    @Test
+    void patternsThatTakeTooLongAreRejectedAndOtherMembersContinue() {
+        settle(a);
+        for (int i = 0; i < 1000; i++) {
+            createTopic("z".repeat(120) + i, 1);
+        }
+        List<Member> heavy = IntStream.range(0, 10)
+                .mapToObj(i -> new Member("h" + i).subscribe(i + "x{990}y{990}"))
+                .toList();
+        heavy.forEach(Member::heartbeat);
+
+        assertThat(heavy.get(9).heartbeat()).isEqualTo(GROUP_FULL);
+        settle(a);
+        assertThat(a.partitions()).hasSize(2);
+    }
+
+    @Test
+    void partitionsThatAreNotReleasedKeepTheirMemory() {
+        settle(a);
+        long bytes =
+                memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS).categoryBytes();
+        a.stuck = true;
+        a.subscribe("", "absent").heartbeat();
+        assertThat(memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS).categoryBytes())
+                .isGreaterThanOrEqualTo(bytes);
     }
 
     @Test

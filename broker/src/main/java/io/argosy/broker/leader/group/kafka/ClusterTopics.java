@@ -7,6 +7,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.leases.LeaseContext;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,15 +63,27 @@ record ClusterTopics(
         var unused = CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
                 .thenRunAsync(
                         () -> {
-                            subscriberByTopic.forEach((topic, caller) -> {
-                                try {
-                                    local.admitTopics(caller, group, List.of(topic));
-                                } catch (BrokerError | GroupError cause) {
-                                    rejected.put(topic, String.valueOf(cause.getMessage()));
-                                }
-                            });
+                            Map<Caller, List<String>> topicsByCaller = new LinkedHashMap<>();
+                            subscriberByTopic.forEach((topic, caller) -> topicsByCaller
+                                    .computeIfAbsent(caller, absent -> new ArrayList<>())
+                                    .add(topic));
+                            topicsByCaller.forEach((caller, topics) -> admitHere(caller, topics, rejected));
                             listener.accept(rejected);
                         },
                         context.loop()::execute);
+    }
+
+    /** Each admission searches all clients, so the topics are divided only to find the rejected ones. */
+    private void admitHere(Caller caller, List<String> topics, Map<String, String> rejected) {
+        try {
+            local.admitTopics(caller, group, topics);
+        } catch (BrokerError | GroupError cause) {
+            if (topics.size() == 1) {
+                rejected.put(topics.get(0), String.valueOf(cause.getMessage()));
+            } else {
+                admitHere(caller, topics.subList(0, topics.size() / 2), rejected);
+                admitHere(caller, topics.subList(topics.size() / 2, topics.size()), rejected);
+            }
+        }
     }
 }

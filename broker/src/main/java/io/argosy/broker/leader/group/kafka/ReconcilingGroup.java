@@ -71,7 +71,7 @@ final class ReconcilingGroup extends KafkaGroup {
 
     private long dataBytes;
 
-    /** Why the latest target was not adopted. */
+    /** Why the latest target was not adopted. Members that already have a target keep it, and do not get the error. */
     private Optional<RuntimeException> targetError = Optional.empty();
 
     ReconcilingGroup(
@@ -192,15 +192,14 @@ final class ReconcilingGroup extends KafkaGroup {
         ReconcilingSession session = claimed == JOIN_EPOCH ? join(caller, request) : resume(caller, request);
         renew(session);
         planner.refreshIfDue();
-        if (targetError.isPresent()) {
+        if (session.awaitsTarget && targetError.isPresent()) {
             throw targetError.get();
         }
+        request.owned()
+                .ifPresent(reported -> session.confirmed =
+                        reported.equals(idsOf(session.state().assigned().keySet())));
         reconcile(session, request);
         MemberState state = session.state();
-        request.owned()
-                .ifPresent(reported ->
-                        session.confirmed = reported.size() == state.assigned().size()
-                                && reported.containsAll(idsOf(state.assigned().keySet())));
         writer.completeWhenStored(
                 completion,
                 new ReconcileResult(
@@ -237,6 +236,8 @@ final class ReconcilingGroup extends KafkaGroup {
                 profileOf(caller, request, request.rebalanceTimeoutMillis().orElseThrow()),
                 subscribe(state, subscriptionOf(request, Subscription.NONE)).withEpochs(JOIN_EPOCH, JOIN_EPOCH));
         requireSpace(List.of(member), previous == null ? List.of() : List.of(previous));
+        // Other threads must see no moment without a topic that the member keeps.
+        addSubscriber(member.profile().topics());
         if (previous != null) {
             closeSession(previous);
             if (known == null) {
@@ -245,9 +246,10 @@ final class ReconcilingGroup extends KafkaGroup {
             }
         }
         ReconcilingSession session = open(member);
+        removeSubscriber(member.profile().topics());
         markChanged(id);
         if (previous == null || !member.state().orElseThrow().subscription().equals(state.subscription())) {
-            epoch++;
+            session.awaitsTarget = true;
             replan();
         } else {
             planner.onMembersChanged();
@@ -276,7 +278,9 @@ final class ReconcilingGroup extends KafkaGroup {
                     subscribe(state, subscription));
             requireSpace(List.of(member), List.of(session));
             replace(session, member);
-            epoch++;
+        }
+        if (!subscription.equals(state.subscription())) {
+            session.awaitsTarget = true;
             replan();
         }
         return session;
@@ -332,6 +336,8 @@ final class ReconcilingGroup extends KafkaGroup {
         Map<Partition, Integer> revoking = new HashMap<>(state.assigned());
         assigned.keySet().retainAll(state.target());
         revoking.keySet().removeAll(state.target());
+        // A client does not acknowledge the revocation of a partition that it has never received.
+        revoking.values().removeIf(since -> since > request.membership().generation());
         if (mayOwnAny(request, revoking)) {
             update(session, state.withPartitions(assigned, revoking));
             startRevocation(session);
@@ -379,11 +385,12 @@ final class ReconcilingGroup extends KafkaGroup {
                 .toList();
         try {
             requireSpace(retargeted, sessions);
-            targetError = Optional.empty();
         } catch (BrokerError | GroupError error) {
-            targetError = Optional.of(error);
+            rejectTarget(error);
             return;
         }
+        targetError = Optional.empty();
+        members.values().forEach(session -> session.awaitsTarget = false);
         if (!sessions.isEmpty()) {
             epoch++;
             log.info("consumer group has a new assignment group={} epoch={} members={}", name, epoch, members.size());
@@ -393,7 +400,16 @@ final class ReconcilingGroup extends KafkaGroup {
         }
     }
 
+    /** Keeps the previous targets. */
+    void rejectTarget(RuntimeException error) {
+        if (targetError.isEmpty()) {
+            log.warn("consumer group keeps its assignment: {} group={}", error.getMessage(), name);
+        }
+        targetError = Optional.of(error);
+    }
+
     private void replan() {
+        epoch++;
         targetError = Optional.empty();
         planner.onMembersChanged();
     }
@@ -472,6 +488,7 @@ final class ReconcilingGroup extends KafkaGroup {
 
     private ReconcilingSession open(Member member) {
         ReconcilingSession session = new ReconcilingSession(member);
+        session.awaitsTarget = session.state().target().isEmpty();
         members.put(member.id(), session);
         if (!member.instanceId().isEmpty()) {
             staticMembers.put(member.instanceId(), session);
@@ -496,7 +513,6 @@ final class ReconcilingGroup extends KafkaGroup {
         closeSession(session);
         environment.onRemoved(session.member, timedOut);
         markChanged(session.member.id());
-        epoch++;
         replan();
     }
 

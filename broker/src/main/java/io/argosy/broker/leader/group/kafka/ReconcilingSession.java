@@ -8,6 +8,8 @@ import io.argosy.broker.state.group.MemberState.Partition;
 import io.argosy.broker.state.group.MemberState.Subscription;
 import io.argosy.broker.state.group.MemberState.Topic;
 import io.argosy.wire.name.ResourceNames;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,6 +40,9 @@ final class ReconcilingSession {
 
     /** Whether the consumer has reported exactly its assigned partitions. Until then, every response repeats them. */
     boolean confirmed;
+
+    /** Whether no target reflects the member's subscription yet. */
+    boolean awaitsTarget;
 
     EventLoop.Timer timer = () -> {};
 
@@ -77,7 +82,7 @@ final class ReconcilingSession {
         return memberOf(member.id(), member.instanceId(), member.profile(), next);
     }
 
-    /** Returns about the stored size of the member once it has reached its target. */
+    /** Returns about the largest stored size of the member on its way to its target. */
     static long dataBytesOf(Member member) {
         MemberState state = member.state().orElseThrow();
         Subscription subscription = state.subscription();
@@ -89,12 +94,14 @@ final class ReconcilingSession {
                                 subscription.pattern(),
                                 subscription.rack()),
                         subscription.topics().stream())
-                .mapToLong(text -> Long.BYTES + text.length())
+                .mapToLong(text -> Long.BYTES + text.getBytes(StandardCharsets.UTF_8).length)
                 .sum();
-        for (Topic topic : state.target().stream().map(Partition::topic).collect(Collectors.toSet())) {
+        Set<Partition> partitions = new HashSet<>(state.target());
+        partitions.addAll(state.owned().keySet());
+        for (Topic topic : partitions.stream().map(Partition::topic).collect(Collectors.toSet())) {
             bytes += TOPIC_BYTES + 4L * topic.name().length();
         }
-        return bytes + (long) PARTITION_BYTES * state.target().size();
+        return bytes + (long) PARTITION_BYTES * partitions.size();
     }
 
     static long heapBytesOf(long dataBytes) {

@@ -4,6 +4,7 @@ import io.argosy.broker.api.BoundedPattern;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupError;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.cluster.ClusterView.Location;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
@@ -32,6 +33,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BinaryOperator;
 
 /**
@@ -43,21 +45,25 @@ record SubscriptionResolver(
         TopicCatalog catalog, ResourceAuthorizer authorizer, Optional<UUID> ownUuid, Executor workers) {
 
     /** After about ten milliseconds at worst, a pattern lets the worker run other tasks. */
-    static final long STEPS_PER_TASK = 1_000_000;
+    private static final long STEPS_PER_TASK = 1_000_000;
+
+    /** Allows the largest pattern for 10,000 long names, or 100 ordinary ones. */
+    private static final long STEPS_MAX = 2000 * STEPS_PER_TASK;
 
     /** @param subscribers in the order of the members */
     record Selection(List<TopicSize> topics, List<Subscriber> subscribers) {}
 
-    /** Completes on a worker. */
+    /** Completes on a worker. Fails with a {@link GroupError} if the patterns could take too long. */
     CompletableFuture<Selection> resolve(ClusterView view, List<Member> members, Set<String> excludedTopics) {
         return CompletableFuture.supplyAsync(() -> candidates(view, members, excludedTopics), workers)
                 .thenCompose(topics -> {
                     Map<String, BitSet> matches = new HashMap<>();
                     CompletableFuture<?> matched = CompletableFuture.completedFuture(null);
+                    AtomicLong steps = new AtomicLong();
                     for (String regex : patternsOf(members)) {
                         BitSet found = matches.computeIfAbsent(regex, absent -> new BitSet());
                         matched = matched.thenComposeAsync(
-                                previous -> match(BoundedPattern.compile(regex), topics, 0, found), workers);
+                                previous -> match(compile(regex, topics, steps), topics, 0, found), workers);
                     }
                     return matched.thenApplyAsync(done -> select(topics, matches, members), workers);
                 });
@@ -117,6 +123,19 @@ record SubscriptionResolver(
 
     private static TopicSize sized(String name, UUID host, int topicId, int queueCount) {
         return new TopicSize(new Topic(name, ClusterMetadataApi.topicUuid(host, topicId)), queueCount);
+    }
+
+    private static BoundedPattern compile(String regex, List<TopicSize> topics, AtomicLong steps) {
+        BoundedPattern pattern = BoundedPattern.compile(regex);
+        if (steps.addAndGet(topics.stream()
+                        .mapToLong(each -> pattern.stepsMax(each.topic().name()))
+                        .sum())
+                > STEPS_MAX) {
+            throw new GroupError(
+                    GroupError.Reason.GROUP_FULL,
+                    "the consumer group's patterns are too large for this many topics: use fewer or shorter ones");
+        }
+        return pattern;
     }
 
     /** As in Kafka's clients, a pattern does not select internal topics. */

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.group.kafka;
 
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.GroupError;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.state.group.GroupGeneration.Member;
@@ -27,6 +28,9 @@ final class TargetPlanner {
     /** Topics and permissions can change without a request to the consumer group. */
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** A slow computation is repeated less often, so that refreshes take only a small share of the workers. */
+    private static final int PAUSE_FACTOR = 10;
+
     /** The planner's access to the topics of the cluster. */
     interface Topics {
         /** @param fresh whether the other broker groups must have reported after this call */
@@ -51,7 +55,8 @@ final class TargetPlanner {
     private long plannedChanges;
     private boolean running;
     private boolean closed;
-    private long endedNanos;
+    private long startedNanos;
+    private long refreshNanos;
     private Set<String> reportedConflicts = Set.of();
 
     TargetPlanner(ReconcilingGroup group, EventLoop loop, Topics topics) {
@@ -71,7 +76,7 @@ final class TargetPlanner {
     }
 
     void refreshIfDue() {
-        if (!running && (isOutdated() || loop.nanoTime() - endedNanos >= REFRESH_NANOS)) {
+        if (!running && (isOutdated() || loop.nanoTime() - refreshNanos >= 0)) {
             running = true;
             continueOnLoop(topics.view(isOutdated()), view -> compute(view, Set.of()));
         }
@@ -83,6 +88,7 @@ final class TargetPlanner {
 
     private void compute(ClusterView view, Set<String> conflicts) {
         long version = memberChanges;
+        startedNanos = loop.nanoTime();
         // A static member keeps its position when it restarts.
         List<Member> members = group.members().stream()
                 .sorted(Comparator.comparing(Member::instanceId).thenComparing(Member::id))
@@ -136,12 +142,16 @@ final class TargetPlanner {
     private void end() {
         running = false;
         plannedChanges = memberChanges;
-        endedNanos = loop.nanoTime();
+        long now = loop.nanoTime();
+        refreshNanos = now + Math.max(REFRESH_NANOS, PAUSE_FACTOR * (now - startedNanos));
     }
 
     private <T> void continueOnLoop(CompletableFuture<T> step, Consumer<T> next) {
         var unused = step.whenComplete((result, failure) -> loop.execute(() -> {
-            if (failure != null) {
+            if (failure != null && failure.getCause() instanceof GroupError error) {
+                end();
+                group.rejectTarget(error);
+            } else if (failure != null) {
                 log.error("cannot assign the partitions; retrying group={}", group.name, failure);
                 end();
             } else if (!closed) {
