@@ -80,7 +80,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.RESTORED,
                         "Kafka: a committed offset loses its leader epoch",
-                        "protocol/kafka/OffsetCommitHandler.java",
+                        "protocol/kafka/OffsetFetchHandler.java",
                         "offset.epoch(),",
                         "-1,",
                         106),
