@@ -8,14 +8,19 @@ import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.GroupView;
+import io.argosy.wire.grpc.EventLoops;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.ServerTransportFilter;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.grpc.netty.shaded.io.netty.util.concurrent.SingleThreadEventExecutor;
 import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -209,6 +214,52 @@ final class ClientListenerFactoryTest {
                 connection.close();
             }
             assertThat(few.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    @Test
+    void newConnectionCountsAsCheckedOnlyAfterItsThreadHasServedTheExistingOnes() throws Exception {
+        ClientLimits limits = ClientLimits.fromProcessResources(0);
+        EventLoopGroup workers = EventLoops.newGroup("only-worker", 1);
+        var worker = (SingleThreadEventExecutor) workers.next();
+        CompletableFuture<Void> entered = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        CompletableFuture<Long> checkedWhenServed = new CompletableFuture<>();
+        Server paced = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                .workerEventLoopGroup(workers)
+                .addTransportFilter(new ServerTransportFilter() {
+                    @Override
+                    public Attributes transportReady(Attributes attributes) {
+                        checkedWhenServed.complete(limits.connections().completedLimitChecks());
+                        return attributes;
+                    }
+                })
+                .build()
+                .start();
+        try (Socket existing = new Socket(InetAddress.getLoopbackAddress(), paced.getPort());
+                Socket added = new Socket()) {
+            await().until(() -> limits.connections().completedLimitChecks() == 1);
+            worker.execute(() -> {
+                entered.complete(null);
+                released.join();
+            });
+            entered.get(60, TimeUnit.SECONDS);
+            // The HTTP/2 preface and an empty SETTINGS frame make the transport ready.
+            existing.getOutputStream()
+                    .write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.US_ASCII));
+            added.connect(existing.getRemoteSocketAddress());
+            await().until(() -> worker.pendingTasks() > 0);
+
+            released.complete(null);
+
+            assertThat(checkedWhenServed.get(60, TimeUnit.SECONDS)).isOne();
+            await().until(() -> limits.connections().completedLimitChecks() == 2);
+        } finally {
+            released.complete(null);
+            assertThat(paced.shutdownNow().awaitTermination(60, TimeUnit.SECONDS))
+                    .isTrue();
+            workers.shutdownGracefully(0, 60, TimeUnit.SECONDS).get();
         }
     }
 
