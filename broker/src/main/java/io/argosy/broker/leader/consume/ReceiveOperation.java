@@ -160,7 +160,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     /** Starts the request. Must be called on the event loop while this replica is the leader. */
     void start() {
         shared.term().ensureGroup(group);
-        shared.term().withSubscription(group, topic, this::evaluateCacheReport, completion::notLeader);
+        shared.term()
+                .withSubscription(
+                        group,
+                        topic,
+                        loading -> loading.onEarlyReceive(context.identity().user(), filter),
+                        this::evaluateCacheReport,
+                        completion::notLeader);
     }
 
     private void evaluateCacheReport(ActiveSubscription opened) {

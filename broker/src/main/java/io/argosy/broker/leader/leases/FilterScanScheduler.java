@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.leases.FilterScanner.ScanResult;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -33,6 +34,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private static final long REEVALUATE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long STORE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final LeaseContext context;
     private final EventLoop loop;
@@ -64,9 +66,40 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
         subscription = Optional.of(to);
     }
 
+    /**
+     * Replicates the filters of the consumer group's first consumers of the topic, and then runs the action, which stores
+     * the start offsets. A leader that finds start offsets without a filter must assume an unfiltered consumer.
+     */
+    void storeFirstFilters(Set<MessageFilter> requested, Runnable action) {
+        Set<MessageFilter> present =
+                new HashSet<>(context.liveness().filters(group, topic.name()).orElse(Set.of()));
+        present.addAll(requested);
+        if (!context.deliverySettings().isFilterRetentionEnabled()
+                || present.stream().allMatch(MessageFilter::matchesAll)) {
+            action.run();
+            return;
+        }
+        Runnable retry = () -> loop.scheduleAt(
+                loop.nanoTime() + STORE_RETRY_NANOS, () -> runIfOpen(still -> storeFirstFilters(requested, action)));
+        Consumer<Outcome<Object>> onStored = outcome -> loop.execute(outcome.isDone() ? action : retry);
+        // The consumer group may still be waiting for its creation, before which the state ignores its filters.
+        context.replicator().onCommit(created -> {
+            if (created.isDone()) {
+                runIfOpen(still -> offlineFilters.store(present, onStored));
+            } else {
+                retry.run();
+            }
+        });
+    }
+
     @Override
     public void onUnfilteredSubscription() {
         offlineFilters.onUnfilteredSubscription();
+    }
+
+    @Override
+    public boolean hasStoredFilters() {
+        return !context.groupTable().retainedFilters(group, topic.topicId()).isEmpty();
     }
 
     @Override

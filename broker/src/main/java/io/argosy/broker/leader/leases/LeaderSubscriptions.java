@@ -4,6 +4,7 @@ import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
@@ -96,6 +97,9 @@ public final class LeaderSubscriptions {
 
         private final Map<Integer, Long> pendingEndOffsets = new HashMap<>();
         private final List<Runnable> onOpenCallbacks = new ArrayList<>();
+        /** The filters of the receive requests that arrived while this state was loading. */
+        private final Set<MessageFilter> earlyFilters = new HashSet<>();
+
         private boolean open;
         private boolean closed;
         private boolean serving;
@@ -123,6 +127,12 @@ public final class LeaderSubscriptions {
 
         public void setConsumingUser(String user) {
             termState.consumingUser = user;
+        }
+
+        /** Records a receive request that waits until this state is loaded. */
+        public void onEarlyReceive(String user, MessageFilter filter) {
+            setConsumingUser(user);
+            earlyFilters.add(filter);
         }
 
         public void chargeConsumingUser(long logBytes) {
@@ -380,16 +390,28 @@ public final class LeaderSubscriptions {
     /** Runs the action with the subscription's delivery state, which is loaded if necessary. Leader only. */
     public void withSubscription(
             String group, TopicView topic, Consumer<ActiveSubscription> action, Runnable notLeader) {
+        withSubscription(group, topic, loading -> {}, action, notLeader);
+    }
+
+    /** @param whileLoading runs first if the action has to wait until the delivery state is loaded */
+    public void withSubscription(
+            String group,
+            TopicView topic,
+            Consumer<ActiveSubscription> whileLoading,
+            Consumer<ActiveSubscription> action,
+            Runnable notLeader) {
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
         List<DeferredRequest> held = suspendedRequests.get(key);
         if (held != null) {
-            held.add(new DeferredRequest(() -> withSubscription(group, topic, action, notLeader), notLeader));
+            held.add(new DeferredRequest(
+                    () -> withSubscription(group, topic, whileLoading, action, notLeader), notLeader));
             return;
         }
         ActiveSubscription active = Optional.ofNullable(subscriptions.get(key)).orElseGet(() -> load(key, topic));
         if (active.open) {
             action.accept(active);
         } else {
+            whileLoading.accept(active);
             active.onOpenCallbacks.add(() -> {
                 if (active.closed) {
                     notLeader.run();
@@ -665,8 +687,9 @@ public final class LeaderSubscriptions {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = groupTable.copyProgress(key.group, key.topicId);
         FilterScanScheduler filterScans = new FilterScanScheduler(context, key.group, topic);
+        boolean hasStarted = progress.values().stream().anyMatch(QueueProgress::hasStartOffset);
         if (deliverySettings.isFilterRetentionEnabled()
-                && progress.values().stream().anyMatch(QueueProgress::hasStartOffset)
+                && hasStarted
                 && groupTable.retainedFilters(key.group, key.topicId).isEmpty()) {
             // Filters are stored only once some member of a consumer group uses one. This consumer group has read the
             // topic but has no stored filter, so its members must have subscribed to all messages.
@@ -718,7 +741,8 @@ public final class LeaderSubscriptions {
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);
-            loop.execute(() -> open(active, found, latest));
+            Runnable open = () -> open(active, found, latest);
+            loop.execute(hasStarted ? open : () -> filterScans.storeFirstFilters(active.earlyFilters, open));
         });
         return active;
     }

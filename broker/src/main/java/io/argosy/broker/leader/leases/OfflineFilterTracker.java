@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -139,10 +141,7 @@ final class OfflineFilterTracker {
             List<RetainedFilter> news = new ArrayList<>();
             told.forEach((filter, usedMillis) -> news.add(toRetained(filter, usedMillis)));
             expired.forEach(filter -> news.add(toRetained(filter, 0)));
-            news.sort(RetainedFilter.BY_EXPRESSION);
-            ByteBuffer command = new StoreConsumerFilters(nowMillis, group, topicId, news).encode();
-            chargeLogBytes.accept(command.remaining());
-            context.proposer().propose(command, Object.class, outcome -> {
+            propose(nowMillis, news, outcome -> {
                 if (outcome.isDone()) {
                     // The filters' times of last use are now replicated, so drop the local copies. Otherwise they would
                     // bring back a filter that an operator removes later.
@@ -150,6 +149,23 @@ final class OfflineFilterTracker {
                 }
             });
         }
+    }
+
+    /** Replicates that the filters are in use now. The listener runs on any thread. */
+    void store(Set<MessageFilter> filters, Consumer<Outcome<Object>> listener) {
+        long nowMillis = context.clock().millis();
+        propose(
+                nowMillis,
+                filters.stream().map(filter -> toRetained(filter, nowMillis)).toList(),
+                listener);
+    }
+
+    private void propose(long nowMillis, List<RetainedFilter> changes, Consumer<Outcome<Object>> listener) {
+        List<RetainedFilter> sorted =
+                changes.stream().sorted(RetainedFilter.BY_EXPRESSION).toList();
+        ByteBuffer command = new StoreConsumerFilters(nowMillis, group, topicId, sorted).encode();
+        chargeLogBytes.accept(command.remaining());
+        context.proposer().propose(command, Object.class, listener);
     }
 
     private static RetainedFilter toRetained(MessageFilter filter, long usedMillis) {

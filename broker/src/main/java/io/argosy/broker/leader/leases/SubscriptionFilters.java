@@ -58,6 +58,9 @@ final class SubscriptionFilters {
 
         void onUnfilteredSubscription();
 
+        /** Once a filter is stored, the next leader knows only of stored ones, so unfiltered use must be stored too. */
+        boolean hasStoredFilters();
+
         /** Scans on up to {@code limit}. Reports asynchronously to {@link SubscriptionDispatcher#onFilterScanCompleted}. */
         void scan(int queueId, FilterMatchOffsets matches, long limit);
 
@@ -159,7 +162,8 @@ final class SubscriptionFilters {
         filteringClientCount += (filter.matchesAll() ? 0 : 1) - (before == null || before.matchesAll() ? 0 : 1);
         if (filter.matchesAll()) {
             environment.onUnfilteredSubscription();
-        } else {
+        }
+        if (!filter.matchesAll() || environment.hasStoredFilters()) {
             // The result is unused: the call records that this filter is in use, which must happen even if the topic
             // has no messages yet.
             environment.activeFilters(filterByClient.values());

@@ -7,9 +7,14 @@ import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.Seeds;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MarkRestored;
@@ -17,12 +22,14 @@ import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.ProposeResult;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -310,6 +317,92 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         advanceTime(4);
 
         assertThat(lag()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EARLIEST,false", "LATEST,false", "EARLIEST,true"})
+    void failoverAfterAnyEntryOfTheFirstFilteredPollKeepsNoOtherMessages(StartPosition start, boolean paused) {
+        createTopic(TopicType.NORMAL);
+        if (start == StartPosition.LATEST || paused) {
+            configureGroup(start, paused ? Long.MAX_VALUE : 0);
+        }
+        filters = tagFilters("a");
+        int entriesBeforePoll = leader.raft.entries().size();
+        receive("ca", "a");
+        advanceTime(1);
+        var log = List.copyOf(leader.raft.entries());
+
+        for (int committed = log.size(); committed >= entriesBeforePoll; committed--) {
+            store = new InMemoryStateStore();
+            leader = new LeaderFixture(store, log.subList(0, committed));
+            failOver();
+            configureGroup(start, 0);
+            receive("ca", "a");
+            send("b1", "b", "");
+            advanceTime(4);
+
+            assertThat(lag()).as("%d of %d entries", committed, log.size()).isZero();
+        }
+    }
+
+    private void configureGroup(StartPosition start, long pausedUntilMillis) {
+        var settings = new ConsumerGroupSettings(
+                Optional.empty(), Optional.empty(), Optional.of(start), Optional.of(new Pause(pausedUntilMillis, "")));
+        leader.commit(new ConfigureConsumerGroup(1, "g", settings));
+    }
+
+    @Test
+    void startOffsetsThatPrecedeTheFirstPollKeepNoOtherMessages() {
+        createTopic(TopicType.NORMAL);
+        configureGroup(StartPosition.LATEST, 0);
+        filters = tagFilters("a");
+        consumeService.startOffsets().storeStartOffsets("g", Set.of("orders"));
+        advanceTime(1);
+        failOver();
+
+        send("b1", "b", "");
+        send("a1", "a", "");
+        acknowledge(awaitReceive("ca", "a").messages().get(0));
+        advanceTime(4);
+
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void firstFilteredPollWaitsUntilTheLogAcceptsItsFilter() {
+        createTopic(TopicType.NORMAL);
+        configureGroup(StartPosition.EARLIEST, 0);
+        send("a1", "a", "");
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("full"));
+        Sink waiting = receive("ca", "a");
+        advanceTime(1);
+        assertThat(waiting.hasResponse()).isFalse();
+
+        leader.raft.acceptAllProposals();
+        advanceTime(1);
+
+        assertThat(waiting.ids()).containsExactly("a1");
+        assertThat(leader.groupTable.retainedFilters("g", 1))
+                .extracting(RetainedFilter::expression)
+                .containsExactly("a");
+    }
+
+    @Test
+    void unfilteredSubscriptionThatReplacesAFilterSurvivesAFailover() {
+        pollEmptyTopicAndFailOver();
+        filters = tagFilters("*");
+        send("b1", "b", "k");
+        acknowledge(awaitReceive("all", "*").messages().get(0));
+        advanceTime(4);
+        filters = tagFilters("a");
+        failOver();
+
+        send("b2", "b", "k");
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(lag()).isOne();
+        assertThat(awaitReceive("all", "*").ids()).containsExactly("b2");
     }
 
     @Test

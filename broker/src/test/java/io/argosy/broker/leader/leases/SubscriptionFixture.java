@@ -52,6 +52,11 @@ abstract class SubscriptionFixture
     public void onUnfilteredSubscription() {}
 
     @Override
+    public boolean hasStoredFilters() {
+        return false;
+    }
+
+    @Override
     public void onOfflineConsumerBacklogEvicted(int queueId, long before) {
         throw new AssertionError("there is no filter");
     }

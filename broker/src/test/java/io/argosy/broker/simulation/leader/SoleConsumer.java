@@ -1,8 +1,6 @@
 package io.argosy.broker.simulation.leader;
 
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
-import io.argosy.broker.state.command.RetainedFilter;
-import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.AckMessageResponse;
@@ -126,22 +124,6 @@ abstract class SoleConsumer extends ClientProcess {
                 .flatMap(leader -> leader.state().consumerGroups().group(name))
                 .ifPresent(group -> group.queues()
                         .forEach(progress -> onCommitted(new Queue(topic, progress.queueId()), progress.baseOffset())));
-        simulation.leader().filter(any -> !tags.equals("*")).ifPresent(this::dropAssumedFilter);
         schedule(VirtualTime.SECOND, this::observeOffsets);
-    }
-
-    /**
-     * A new leader assumes an earlier consumer without a filter if its predecessor has not stored this one's yet. Unmatched
-     * messages then hold back the offset for a day, unless an operator drops the assumed filter.
-     */
-    private void dropAssumedFilter(BrokerProcess leader) {
-        int topicId = leader.state().topics().topic(topic).orElseThrow().topicId();
-        if (leader.state().consumerGroups().retainedFilters(name, topicId).stream()
-                .anyMatch(filter -> filter.expression().equals("*"))) {
-            simulation.checker().recordEvent("an operator drops the filter * of " + name);
-            var drop = new StoreConsumerFilters(
-                    simulation.timeOfDayMillis(), name, topicId, List.of(new RetainedFilter(false, "*", 0)));
-            leader.proposeAsOperator(drop.encode(), result -> {});
-        }
     }
 }
