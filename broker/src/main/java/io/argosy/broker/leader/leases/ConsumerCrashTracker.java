@@ -172,6 +172,9 @@ public final class ConsumerCrashTracker {
         if (closedGracefully.test(clientId)) {
             return DeliveryFailureKind.CONSUMER_CLOSED;
         }
+        if (message.reportedMissing) {
+            return DeliveryFailureKind.RESPONSE_LOST;
+        }
         boolean alone = consumer.heldCount <= 1;
         boolean tried = isTestingSuspectedPoisonMessage(clientId)
                 && consumer.suspectedPoisonMessage.filter(message::equals).isPresent();

@@ -24,7 +24,7 @@ enum DeliveryFailureKind {
     /** The consumer shut down cleanly before it acknowledged the message. */
     CONSUMER_CLOSED(false),
     /**
-     * The consumer is alive but may never have received the message, because the response may have been lost. This is
+     * The consumer may never have received the message, because the response may have been lost. This is
      * assumed whenever the lease of a live push consumer expires.
      */
     RESPONSE_LOST(false);

@@ -279,7 +279,7 @@ public final class LeaseTable {
             counts = !backoff.isActive();
         }
         delivery.failureKind = end;
-        delivery.maybeUndelivered = false;
+        delivery.clearSignsOfLoss();
         if (!counts || visibleAtMillis != delivery.lease.visibleAtMillis()) {
             lease(delivery, delivery.lease.asReleased(counts, visibleAtMillis));
         }
@@ -358,7 +358,7 @@ public final class LeaseTable {
             if (known.lease.isStaleAfterSeek()) {
                 endStaleLease(known);
             } else {
-                known.maybeUndelivered = false;
+                known.clearSignsOfLoss();
                 lease(known, delivered.asUndelivered());
                 requeue(known);
             }
@@ -396,7 +396,7 @@ public final class LeaseTable {
                         known, end, retryMillis(known.queue, known.offset, nowMillis + RESENDS_EXHAUSTED_DELAY_MILLIS));
             } else if (delivery.messageCount() < claim.messagesMax()
                     && !deadlines.isExpired(known.queue, known.offset, nowMillis)) {
-                known.maybeUndelivered = false;
+                known.clearSignsOfLoss();
                 Lease lease = known.lease.withVisibleAt(claim.visibleAtMillis());
                 delivery.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
@@ -616,7 +616,7 @@ public final class LeaseTable {
                 handle.offset(),
                 new Lease(attempt, untilMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
-        delivery.maybeUndelivered = false;
+        delivery.clearSignsOfLoss();
         if (rejected) {
             consumerCrashTracker.onNotHeld(clientId, 1);
         }

@@ -140,6 +140,9 @@ public final class LostDeliveryDetector {
             return Poll.NORMAL;
         }
         Request probe = consumer.requestsByAssignment.get(CacheReport.PROBE);
+        // One report cannot end a lease, but it can excuse a crash: a wrong one costs only an uncounted delivery.
+        boolean reportsEmpty = probe != null && probe.cache.freeSpace() == cache.freeSpace();
+        leased.stream().filter(this::mayBeLost).forEach(range -> range.reportedMissing = reportsEmpty);
         if (probe == null
                 || probe.cache.freeSpace() == CacheReport.UNKNOWN
                 || probe.cache.freeSpace() - cache.freeSpace()

@@ -63,7 +63,7 @@ public final class PushLeaseAdjuster {
             boolean inFlight = delivery.state == UnackedRange.State.IN_FLIGHT
                     && !delivery.lease.clientId().isEmpty();
             if (inFlight) {
-                delivery.maybeUndelivered = false;
+                delivery.clearSignsOfLoss();
                 leases.lease(delivery, delivery.lease.renewed(untilMillis));
             }
             return inFlight;

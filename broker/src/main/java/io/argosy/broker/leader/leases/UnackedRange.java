@@ -36,6 +36,9 @@ final class UnackedRange {
     /** Set if a connection ended or the leader changed after sending. Expiry is then not blamed on the message. */
     boolean maybeUndelivered;
 
+    /** Set if the consumer has also reported an empty cache. Its crash is then not blamed on the message either. */
+    boolean reportedMissing;
+
     /** The time, on the monotonic clock, when this message's lease was granted or last changed. */
     long leasedAtNanos;
 
@@ -64,12 +67,18 @@ final class UnackedRange {
         return (int) (endOffset() - offset);
     }
 
+    void clearSignsOfLoss() {
+        maybeUndelivered = false;
+        reportedMissing = false;
+    }
+
     /** Moves the messages below the offset to a new range with the same state, and returns that range. */
     UnackedRange splitBelow(long end) {
         UnackedRange lower = new UnackedRange(queue, offset, end, lease);
         lower.state = state;
         lower.failureKind = failureKind;
         lower.maybeUndelivered = maybeUndelivered;
+        lower.reportedMissing = reportedMissing;
         lower.leasedAtNanos = leasedAtNanos;
         lower.resendCount = resendCount;
         offset = end;

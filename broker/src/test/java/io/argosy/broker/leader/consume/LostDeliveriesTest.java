@@ -24,6 +24,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer with one assignment and the probe, whose batch sizes reveal what it holds of a FIFO topic. */
@@ -70,6 +71,31 @@ class LostDeliveriesTest extends ConsumerGroupFixture {
         assertThat(consumeFor(1)).containsExactly("b1");
         acknowledge(cache.remove(0));
         assertThat(consumeFor(1)).containsExactly("a2");
+    }
+
+    /** Without a later request, the broker cannot tell a lost delivery from one that has crashed the consumer. */
+    @ParameterizedTest
+    @CsvSource({"true,true,1", "true,false,2", "false,true,2"})
+    void crashCountsAsAnAttemptUnlessTheConsumerHasReportedAnEmptyCache(
+            boolean lost, boolean reports, int nextAttempt) {
+        if (lost) {
+            loseDeliveryOf("a1");
+        } else {
+            deliver("a1");
+        }
+        failReplica(false);
+        if (reports) {
+            poll(PROBE, capacity, "probe");
+            poll(0, capacity - cache.size(), "report");
+        }
+
+        failReplica(false);
+        clientGoneListeners.forEach(listener -> listener.accept("c"));
+        cache.clear();
+        advanceTime(10);
+
+        assertThat(consumeFor(1)).containsExactly("a1");
+        assertThat(cache.get(0).getSystemProperties().getDeliveryAttempt()).isEqualTo(nextAttempt);
     }
 
     @Test
