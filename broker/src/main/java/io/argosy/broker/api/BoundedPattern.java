@@ -16,6 +16,10 @@ public final class BoundedPattern {
     private static final java.util.regex.Pattern REPETITION =
             java.util.regex.Pattern.compile("(?<=([)E])|.)\\{(?:\\d*,)?(\\d+),?}", java.util.regex.Pattern.DOTALL);
 
+    /** RE2/J never finishes folding the case of U+1C80 to U+1C88, which a range up to a higher character includes. */
+    private static final java.util.regex.Pattern ENDLESS_FOLDING =
+            java.util.regex.Pattern.compile("(?s)\\(\\?[a-zA-Z]*i.*(?:[^\\x00-\\x{1c7f}]|\\\\x\\{)");
+
     private final Pattern pattern;
 
     private BoundedPattern(Pattern pattern) {
@@ -25,9 +29,13 @@ public final class BoundedPattern {
     /** @throws BrokerError if the pattern is invalid or too large */
     public static BoundedPattern compile(String regex) {
         try {
-            Pattern compiled = regex.length() <= PATTERN_CHARS_MAX && expandedCharsOf(regex) <= EXPANDED_CHARS_MAX
-                    ? Pattern.compile(regex)
-                    : null;
+            boolean fits = regex.length() <= PATTERN_CHARS_MAX && expandedCharsOf(regex) <= EXPANDED_CHARS_MAX;
+            if (fits && ENDLESS_FOLDING.matcher(regex).find()) {
+                throw new BrokerError(
+                        ErrorCode.BAD_REQUEST,
+                        "the flag i cannot precede \\x{...} or a character from U+1C80 on; remove the flag");
+            }
+            Pattern compiled = fits ? Pattern.compile(regex) : null;
             if (compiled == null || compiled.programSize() > INSTRUCTIONS_MAX) {
                 throw new BrokerError(ErrorCode.BAD_REQUEST, "the pattern is too large; shorten it or its repetitions");
             }

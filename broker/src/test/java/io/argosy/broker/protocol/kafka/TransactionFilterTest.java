@@ -7,6 +7,7 @@ import io.argosy.broker.state.transaction.TransactionalProducer;
 import io.argosy.broker.state.transaction.TransactionalProducer.State;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,6 +38,13 @@ final class TransactionFilterTest {
                 .isFalse();
     }
 
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void patternCanIgnoreCase() {
+        assertThat(filter(-1, "(?i)в").accepts(beganAt4000("В"))).isTrue();
+        assertThat(filter(-1, "(?i)a\\pL").accepts(beganAt4000("\u1c80a"))).isFalse();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"(.*a){40}b", "(a?){400}b"})
     void patternThatNeedsBacktrackingIsMatchedQuickly(String pattern) {
@@ -47,11 +55,14 @@ final class TransactionFilterTest {
     @ValueSource(
             strings = {
                 "(",
+                "(?i)\\x{1c80}",
+                "(?si:[a-\u2000])",
                 "((a{1000}){1000}){1000}",
                 "((a{1000,}){0,1000}){1000,}",
                 "a{1000}\\Q\\E{1000}\\Q\\E{1000}",
                 "a{1000}b{1000}c{1000}"
             })
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void invalidOrHugePatternIsRejected(String pattern) {
         assertThatThrownBy(() -> filter(-1, pattern))
                 .hasFieldOrPropertyWithValue("error", KafkaError.INVALID_REGULAR_EXPRESSION);
