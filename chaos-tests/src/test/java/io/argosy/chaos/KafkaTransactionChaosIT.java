@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.chaos.KafkaTransactionChecker.Delivery;
+import io.argosy.chaos.KafkaTransactionChecker.Violations;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ConsumeResult;
 import io.argosy.wire.testing.LongRun;
@@ -36,8 +37,8 @@ import org.junit.jupiter.api.Timeout;
  * NAME/N/0 to NAME/N/3, and commits N as an offset of the consumer group NAME. It aborts every tenth transaction and each
  * that fails, prints {@code > committed N} or {@code > aborted N}, and exits after a fatal error.
  *
- * <p>A kill also ends the leader's connections, so no EndTxn is delayed into the next transaction (KAFKA-17754). The producers
- * of the old protocol therefore get the same checks.
+ * <p>A kill also ends the leader's connections, so no EndTxn is delayed into the next transaction (KAFKA-17754). Violations
+ * with that pattern are reported separately, but still fail the test, because a fault of the broker can look the same.
  */
 @LongRun
 class KafkaTransactionChaosIT {
@@ -127,14 +128,17 @@ class KafkaTransactionChaosIT {
             for (var producer : producers.entrySet()) {
                 String name = producer.getKey();
                 BackgroundProgram program = producer.getValue();
-                var checker =
-                        new KafkaTransactionChecker(name, numbers(program, "committed"), numbers(program, "aborted"));
-                assertThat(checker.violations(toKafka)).as("Kafka consumer").isEmpty();
+                var checker = new KafkaTransactionChecker(
+                        name,
+                        !name.equals(KafkaPrograms.NEWEST_JAVA_CLIENT),
+                        numbers(program, "committed"),
+                        numbers(program, "aborted"));
+                assertThat(checker.violations(toKafka)).as("Kafka consumer").isEqualTo(Violations.NONE);
                 Set<Integer> delivered = checker.deliveredTransactions(toKafka);
                 others.forEach((consumer, deliveries) -> await(consumer + " consumer")
                         .atMost(Duration.ofMinutes(3))
                         .untilAsserted(() -> {
-                            assertThat(checker.violations(deliveries.get())).isEmpty();
+                            assertThat(checker.violations(deliveries.get())).isEqualTo(Violations.NONE);
                             assertThat(checker.deliveredTransactions(deliveries.get()))
                                     .isEqualTo(delivered);
                         }));

@@ -15,8 +15,10 @@ import java.util.TreeSet;
 /**
  * Compares the deliveries to one consumer with the outcomes that one producer has reported. The producer numbers its
  * transactions, and one without a reported outcome may be committed or aborted.
+ *
+ * @param usesOldProtocol whether the producer predates KIP-890
  */
-record KafkaTransactionChecker(String producer, Set<Integer> committed, Set<Integer> aborted) {
+record KafkaTransactionChecker(String producer, boolean usesOldProtocol, Set<Integer> committed, Set<Integer> aborted) {
     static final int RECORDS_PER_TRANSACTION = 4;
 
     /** @param value PRODUCER/TRANSACTION/INDEX */
@@ -26,13 +28,21 @@ record KafkaTransactionChecker(String producer, Set<Integer> committed, Set<Inte
         }
     }
 
+    /**
+     * @param kafka17754 the violations that a delayed EndTxn of the previous transaction explains, as it would in Kafka
+     * @param others all other violations
+     */
+    record Violations(List<String> kafka17754, List<String> others) {
+        static final Violations NONE = new Violations(List.of(), List.of());
+    }
+
     /** A redelivery of the same offset is no violation, because most consumers are at-least-once. */
-    List<String> violations(Collection<Delivery> deliveries) {
-        List<String> violations = new ArrayList<>();
+    Violations violations(Collection<Delivery> deliveries) {
+        var violations = new Violations(new ArrayList<>(), new ArrayList<>());
         List<Delivery> stored = own(deliveries);
         stored.stream().collect(groupingBy(Delivery::value, counting())).forEach((value, copies) -> {
             if (copies > 1) {
-                violations.add("duplicated " + value);
+                violations.others.add("duplicated " + value);
             }
         });
         Map<Integer, Set<String>> seen =
@@ -41,13 +51,21 @@ record KafkaTransactionChecker(String producer, Set<Integer> committed, Set<Inte
         numbers.addAll(seen.keySet());
         for (int number : numbers) {
             int count = seen.getOrDefault(number, Set.of()).size();
+            List<String> kind = mayHaveEndedLikeThePrevious(number) ? violations.kafka17754 : violations.others;
             if (aborted.contains(number)) {
-                violations.add("aborted " + producer + "/" + number);
+                kind.add("aborted " + producer + "/" + number);
             } else if (count != RECORDS_PER_TRANSACTION) {
-                violations.add((count == 0 ? "lost " : "partial ") + producer + "/" + number);
+                kind.add((count == 0 ? "lost " : "partial ") + producer + "/" + number);
             }
         }
         return violations;
+    }
+
+    /** A delayed EndTxn gives records the previous transaction's outcome, which shows only if their own differs. */
+    private boolean mayHaveEndedLikeThePrevious(int number) {
+        return usesOldProtocol
+                && ((committed.contains(number - 1) && !committed.contains(number))
+                        || (aborted.contains(number - 1) && !aborted.contains(number)));
     }
 
     Set<Integer> deliveredTransactions(Collection<Delivery> deliveries) {
