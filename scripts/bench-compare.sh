@@ -17,7 +17,7 @@ Warms up each system, measures the systems in alternating rounds, and updates th
 scripts/bench.sh publishes nothing.
 The published parts take about two and a half hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
 
-  --parts P,...        run only these parts (default: all of the following except leader-kill and fifo-pause)
+  --parts P,...        run only these parts (default: all of the following except kafka-transactions, leader-kill and fifo-pause)
                          throughput        batched sends of 1 KiB, 100 B and 10 B against Kafka, and the disk's write limit
                          throughput-1k     the same with only 1 KiB
                          throughput-10     only the sends of 10 B
@@ -25,6 +25,9 @@ The published parts take about two and a half hours on two cores, and need 12 Gi
                          consume           send, consume and acknowledge, against Kafka's share consumer and RabbitMQ
                          end-to-end        latency from send to listener, against the same two
                          kafka-tools       Kafka's ProducerPerformance and ConsumerPerformance, against Kafka
+                         kafka-transactions
+                                           ProducerPerformance with and without transactions, against Kafka; implies
+                                           --no-publish, and takes less than 10 minutes with --rounds 3
                          fsync             batched sends against Kafka with fsync and TLS
                          kafka-tools-fsync ProducerPerformance against Kafka with fsync and TLS
                          remoting          single sends of the RocketMQ remoting client, 1 KiB and 10 B, against RocketMQ
@@ -167,6 +170,7 @@ for part in ${parts//,/ }; do
   case $part in
     throughput | throughput-1k | throughput-10 | latency | fsync) add_part kafka ;;
     kafka-tools | kafka-tools-fsync) add_part kafka; configurations+=' argosy-kafka' ;;
+    kafka-transactions) add_part kafka; configurations+=' argosy-kafka' publish=no ;;
     consume | end-to-end | delay) add_part kafka rabbitmq ;;
     remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;
     consume-grpc) add_part rocketmq; configurations+=' argosy-official' ;;

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
@@ -27,8 +28,7 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
         // With --record-size, the tool would spend most of its time on generating random bytes.
         Path payloads = Files.write(Files.createTempFile("payloads", ".txt"), randomLines(bodyBytes));
         try {
-            List<String> lines = run(
-                    ProducerPerformance::main,
+            List<String> arguments = new ArrayList<>(List.of(
                     "--bootstrap-server=" + setup.endpoints(),
                     "--topic=" + topic,
                     "--num-records=" + messages,
@@ -39,7 +39,11 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
                     "acks=all",
                     "linger.ms=" + setup.option("lingerMillis", 5),
                     "batch.size=" + setup.option("batchBytes", 16_384),
-                    "compression.type=" + setup.option("compression", "none"));
+                    "compression.type=" + setup.option("compression", "none")));
+            if (setup.option("transactionMillis", 0) > 0) {
+                arguments.add("--transaction-duration-ms=" + setup.option("transactionMillis", 0));
+            }
+            List<String> lines = run(ProducerPerformance::main, arguments.toArray(String[]::new));
             if (lines.stream().noneMatch(line -> line.startsWith(messages + " records sent"))) {
                 throw new IllegalStateException("not all of " + messages + " records were acknowledged: " + lines);
             }

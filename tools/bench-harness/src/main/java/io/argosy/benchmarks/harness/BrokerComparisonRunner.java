@@ -44,6 +44,7 @@ final class BrokerComparisonRunner {
         CONSUME,
         END_TO_END,
         KAFKA_TOOLS,
+        KAFKA_TRANSACTIONS,
         FSYNC,
         KAFKA_TOOLS_FSYNC,
         REMOTING,
@@ -157,6 +158,7 @@ final class BrokerComparisonRunner {
                             ComparisonClients::kafkaToolsWithDefaults);
                     measureConsumerTool();
                 }
+                case KAFKA_TRANSACTIONS -> measureTransactions();
                 case FSYNC -> measureOnNewTopic(ComparisonWorkload.THROUGHPUT_FSYNC, fsyncCandidates());
                 case KAFKA_TOOLS_FSYNC ->
                     measureProducerTool(
@@ -278,6 +280,22 @@ final class BrokerComparisonRunner {
             Candidate tool = server.with(workload, WarmUpPolicy.atLeast(40));
             warmUpAndMeasureProducing(row, tool, round, 8);
             deleteTopicAfterLastRound(tool, round);
+        });
+    }
+
+    /** Alternates between transactions and idempotent sends. The short warm-ups keep three rounds below ten minutes. */
+    private void measureTransactions() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.PRODUCER_TOOL_TRANSACTIONS;
+        Workload idempotent = ComparisonClients.kafkaTools("transactions");
+        Workload transactional = idempotent.withOption("transactionMillis", "100");
+        runInterleaved(row, candidates(name -> idempotent, ARGOSY, KAFKA), (candidate, round) -> {
+            warmUpAndMeasureProducing(row, candidate.with(transactional, WarmUpPolicy.between(80, 100)), round, 8);
+            warmUpAndMeasureProducing(
+                    ComparisonWorkload.PRODUCER_TOOL_IDEMPOTENT,
+                    candidate.with(idempotent, WarmUpPolicy.between(20, 25)),
+                    round,
+                    8);
+            deleteTopicAfterLastRound(candidate, round);
         });
     }
 

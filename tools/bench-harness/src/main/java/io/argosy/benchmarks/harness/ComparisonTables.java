@@ -45,7 +45,26 @@ final class ComparisonTables {
                 }
             }
         }
+        transactionRateShare(ComparisonResultLine.ARGOSY).ifPresent(ours -> {
+            Optional<Double> theirs = transactionRateShare(ComparisonResultLine.KAFKA);
+            rows.add(formatRow(List.of(
+                    title(ComparisonWorkload.PRODUCER_TOOL_TRANSACTIONS),
+                    language.selectTranslation("Share of the idempotent rate", "与幂等发送速率之比"),
+                    format("%.2f", ours),
+                    displayName(ComparisonResultLine.KAFKA),
+                    theirs.map(share -> format("%.2f", share)).orElse(notMeasured()),
+                    theirs.map(share -> format("%.2f", ours / share)).orElse("–"))));
+        });
         return formatSummary(rows);
+    }
+
+    private Optional<Double> transactionRateShare(String system) {
+        Function<ComparisonWorkload, Optional<Double>> rate =
+                row -> results.medianAndRange(row, system, ComparisonMetricNames.MESSAGES_PER_SECOND)
+                        .map(MedianAndRange::median);
+        return rate.apply(ComparisonWorkload.PRODUCER_TOOL_TRANSACTIONS)
+                .flatMap(with ->
+                        rate.apply(ComparisonWorkload.PRODUCER_TOOL_IDEMPOTENT).map(without -> with / without));
     }
 
     /** Returns the main comparisons, each with its result in words. */
@@ -357,6 +376,12 @@ final class ComparisonTables {
             case PRODUCER_TOOL_FSYNC ->
                 title(ComparisonWorkload.PRODUCER_TOOL)
                         + language.selectTranslation(", both with fsync", "，双方都启用 fsync");
+            case PRODUCER_TOOL_TRANSACTIONS ->
+                title(ComparisonWorkload.PRODUCER_TOOL)
+                        + language.selectTranslation(", transactions of 100 ms", "，每个事务 100 ms");
+            case PRODUCER_TOOL_IDEMPOTENT ->
+                title(ComparisonWorkload.PRODUCER_TOOL)
+                        + language.selectTranslation(", idempotent without transactions", "，幂等，不使用事务");
             case CONSUMER_TOOL ->
                 language.selectTranslation(
                         "Kafka's ConsumerPerformance, 1 KiB, 64 partitions",

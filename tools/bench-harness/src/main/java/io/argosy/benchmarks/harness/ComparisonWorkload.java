@@ -35,6 +35,9 @@ enum ComparisonWorkload {
     PRODUCER_TOOL(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL_DEFAULTS(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
+    PRODUCER_TOOL_TRANSACTIONS(ComparisonResultLine.KAFKA),
+    /** The workload of {@link #PRODUCER_TOOL}, in the rounds of {@link #PRODUCER_TOOL_TRANSACTIONS}. */
+    PRODUCER_TOOL_IDEMPOTENT(ComparisonResultLine.KAFKA),
     CONSUMER_TOOL(ComparisonResultLine.KAFKA),
     DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
     DELAYED_CONSUME(ComparisonResultLine.KAFKA),
@@ -72,6 +75,8 @@ enum ComparisonWorkload {
                     DELAYED_CONSUME,
                     PRODUCER_TOOL,
                     PRODUCER_TOOL_FSYNC,
+                    PRODUCER_TOOL_TRANSACTIONS,
+                    PRODUCER_TOOL_IDEMPOTENT,
                     CONSUMER_TOOL -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
             case LATENCY -> List.of(P99);
             case LATENCY_EQUAL_LINGERS -> List.of(P99, TOTAL_CPU_PER_MESSAGE);
@@ -104,7 +109,13 @@ enum ComparisonWorkload {
                         EXTERNAL_CPU);
             case LATENCY, LATENCY_EQUAL_LINGERS ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, FAILURES, IO_WAIT, EXTERNAL_CPU);
-            case DRAIN, PRODUCER_TOOL, PRODUCER_TOOL_DEFAULTS, PRODUCER_TOOL_FSYNC, CONSUMER_TOOL ->
+            case DRAIN,
+                    PRODUCER_TOOL,
+                    PRODUCER_TOOL_DEFAULTS,
+                    PRODUCER_TOOL_FSYNC,
+                    PRODUCER_TOOL_TRANSACTIONS,
+                    PRODUCER_TOOL_IDEMPOTENT,
+                    CONSUMER_TOOL ->
                 List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
             case LATENCY_DURING_DRAIN ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);

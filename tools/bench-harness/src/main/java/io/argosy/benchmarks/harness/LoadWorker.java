@@ -58,8 +58,8 @@ final class LoadWorker {
 
     private Optional<Backlog> backlog = Optional.empty();
 
-    /** A tool takes a number of messages instead of a duration, so the rate of its last run sizes the next one. */
-    private double toolMessagesPerSecond = 10_000;
+    /** A tool takes a number of messages instead of a duration, so the rate of its last run with the same options sizes the next one. */
+    private final Map<Map<String, String>, Double> toolRates = new HashMap<>();
 
     LoadWorker(DriverFactory factory, ResourceUsageMeter meter) {
         this.factory = factory;
@@ -138,12 +138,14 @@ final class LoadWorker {
     }
 
     private Map<String, Double> produceWithTool(Workload workload, LoadWorkerRequest request) throws Exception {
+        double toolMessagesPerSecond = toolRates.getOrDefault(workload.options(), 10_000.0);
         long leadIn = (long) (toolMessagesPerSecond * request.leadInSeconds());
         long messages = leadIn + (long) Math.ceil(toolMessagesPerSecond * request.seconds());
         Driver.Tools tools = driver(workload).tools().orElseThrow();
         MeasurementWindow window = new MeasurementWindow();
-        toolMessagesPerSecond = tools.produce(workload.topic(), workload.bodyBytes(), messages, leadIn);
-        return window.endWithRate(messages, toolMessagesPerSecond);
+        double rate = tools.produce(workload.topic(), workload.bodyBytes(), messages, leadIn);
+        toolRates.put(workload.options(), rate);
+        return window.endWithRate(messages, rate);
     }
 
     private Map<String, Double> drainWithTool() throws Exception {

@@ -19,7 +19,11 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
     private static final double STABLE_CPU_DECREASE_MAX = 0.03;
 
     static WarmUpPolicy atLeast(int seconds) {
-        return new WarmUpPolicy(seconds / STEP_SECONDS, SECONDS_MAX / STEP_SECONDS);
+        return between(seconds, SECONDS_MAX);
+    }
+
+    static WarmUpPolicy between(int secondsMin, int secondsMax) {
+        return new WarmUpPolicy(secondsMin / STEP_SECONDS, secondsMax / STEP_SECONDS);
     }
 
     WarmUpPolicy scaled(double factor) {

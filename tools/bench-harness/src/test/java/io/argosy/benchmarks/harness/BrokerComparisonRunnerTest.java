@@ -91,6 +91,24 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
+    void transactionsAlternateWithIdempotentSendsAndShowTheirShareOfTheRate() throws Exception {
+        kafka.transactionShare = 0.6;
+
+        ComparisonResults results = run(Part.KAFKA_TRANSACTIONS);
+
+        assertThat(lines)
+                .filteredOn(line -> line.round() == 1)
+                .extracting(line -> line.system() + " " + line.row())
+                .containsExactly(
+                        "argosy PRODUCER_TOOL_TRANSACTIONS",
+                        "argosy PRODUCER_TOOL_IDEMPOTENT",
+                        "kafka PRODUCER_TOOL_TRANSACTIONS",
+                        "kafka PRODUCER_TOOL_IDEMPOTENT");
+        assertThat(new ComparisonTables(results, DocumentationLanguage.ENGLISH).formatSummaryTable())
+                .contains("| Share of the idempotent rate | 0.90 | Kafka | 0.60 | 1.50 |");
+    }
+
+    @Test
     void noBacklogIsWrittenBetweenLatencyRounds() throws Exception {
         run(Part.LATENCY);
 
@@ -269,6 +287,7 @@ class BrokerComparisonRunnerTest {
         private boolean failing;
         private int requests;
         private double cpuFactorPerRequest = 1;
+        private double transactionShare = 0.9;
         private List<String> lastCommand = List.of();
 
         @Override
@@ -299,7 +318,7 @@ class BrokerComparisonRunnerTest {
                     ComparisonMetricNames.MESSAGES,
                     1000.0,
                     ComparisonMetricNames.MESSAGES_PER_SECOND,
-                    200.0,
+                    200.0 * (request.workload().options().containsKey("transactionMillis") ? transactionShare : 1),
                     ComparisonMetricNames.P99,
                     5.0);
         }
