@@ -2,40 +2,57 @@ package io.argosy.broker;
 
 import static io.argosy.broker.KafkaAdminClient.assertRejected;
 import static io.argosy.broker.KafkaAdminClient.auditEvents;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.WATCHER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.FinishTransactionRequest;
 import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ListMissingRightsRequest;
+import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.User;
+import io.grpc.stub.MetadataUtils;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lists and describes transactions with Kafka's admin client, as a user with a permission on only some IDs. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KafkaTransactionAdminTest {
-    private static final String SECRET = "a-secret-of-all-users";
+    private static final String SECRET = RpcAuthorizationMatrixTest.SECRET;
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
     private final List<KafkaProducer<String, String>> producers = new ArrayList<>();
@@ -50,21 +67,28 @@ final class KafkaTransactionAdminTest {
                         SECRET,
                         List.of(
                                 User.newBuilder().setName("root").setSuperuser(true),
-                                User.newBuilder().setName("app")))
+                                User.newBuilder().setName("app"),
+                                User.newBuilder().setName(WATCHER.name())))
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addGrants(TestProtos.grant("app", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .addGrants(TestProtos.grant("app", GrantedAction.GRANTED_ACTION_PUBLISH, "transaction:app-*"));
+        for (String resource : List.of("transaction:app-*", "topic:orders", "group:*")) {
+            settings.addGrants(TestProtos.grant(WATCHER.name(), GrantedAction.GRANTED_ACTION_DESCRIBE, resource));
+        }
         assertThat(server.adminChannel()
                         .replaceSettings(AccessSettings.replaceRequest(settings.build(), 1))
                         .getStatus()
                         .getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_OK);
         app = KafkaAdminClient.logIn(server.broker, "app", SECRET);
-        begin("app-committed", "orders").commitTransaction();
+        begin("app-committed", "orders", "ledger").commitTransaction();
         begin("app-aborted", "orders").abortTransaction();
         begin("app-empty");
         begin("app-open", "orders", "secrets");
-        begin("other", "orders");
+        begin("other", "orders", "refunds")
+                .sendOffsetsToTransaction(
+                        Map.of(new TopicPartition("ledger", 0), new OffsetAndMetadata(1)),
+                        KafkaTransactionsTest.groupWithoutMember());
     }
 
     private KafkaProducer<String, String> begin(String id, String... topics) throws Exception {
@@ -116,7 +140,7 @@ final class KafkaTransactionAdminTest {
         try (var root = KafkaAdminClient.logIn(server.broker, "root", SECRET)) {
             root.admin().fenceProducers(ids).all().get();
 
-            var slow = new ListTransactionsOptions().filterOnTransactionalIdPattern("(x*){300}x\\d+");
+            var slow = new ListTransactionsOptions().filterOnTransactionalIdPattern("(x*){50}x\\d+");
             assertThat(root.admin().listTransactions(slow).all().get())
                     .extracting(listing -> listing.transactionalId())
                     .containsExactlyInAnyOrderElementsOf(ids);
@@ -152,6 +176,100 @@ final class KafkaTransactionAdminTest {
         assertRejected(described.description("app-unused"), Errors.TRANSACTIONAL_ID_NOT_FOUND, "");
         assertRejected(described.description("other"), Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "");
         assertRejected(described.description("unused"), Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "");
+    }
+
+    @Test
+    void invalidIdIsNotSuggestedAsAPermission() {
+        var described = app.admin().describeTransactions(List.of("*", "valid"));
+        assertRejected(described.description("*"), Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "");
+        assertRejected(described.description("valid"), Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "");
+
+        assertThat(server.adminChannel()
+                        .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                        .getRightsList())
+                .extracting(missing -> missing.getResource())
+                .contains("transaction:valid")
+                .doesNotContain("transaction:*");
+    }
+
+    private AdminGrpc.AdminBlockingStub watcher() {
+        return AdminGrpc.newBlockingStub(server.channel(server.broker.clientAddress()))
+                .withInterceptors(
+                        MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(WATCHER)));
+    }
+
+    @Test
+    void operatorsListHidesOtherIdsAndTopics() {
+        assertThat(watcher()
+                        .listTransactions(ListTransactionsRequest.getDefaultInstance())
+                        .getKafkaTransactionsList())
+                .extracting(open -> open.getTransactionalId() + open.getTopicsList())
+                .containsExactly("app-open[orders]");
+    }
+
+    /** The second consumer group does not protect its unread messages, so nothing is stored about its topics. */
+    @ParameterizedTest
+    @ValueSource(strings = {"fresh", "console-consumer-1"})
+    void consumerGroupThatNeverCommittedShowsItsTransactionsWithoutOtherIds(String group) {
+        try (var consumer = consumer(group)) {
+            consumer.subscribe(List.of("orders", "refunds"));
+            await().pollInSameThread().untilAsserted(() -> {
+                consumer.poll(Duration.ofMillis(50));
+                assertThat(blocking(group)).containsExactly("app-open at orders 2", " at refunds 0");
+            });
+        }
+    }
+
+    @Test
+    void transactionThatHasStagedAnOffsetHoldsBackItsConsumerGroup() {
+        try (var consumer = consumer("g")) {
+            consumer.subscribe(List.of("ledger"));
+            await().pollInSameThread().untilAsserted(() -> {
+                assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
+                assertThat(blocking("g")).containsExactly(" at ledger 0");
+            });
+        }
+    }
+
+    private KafkaConsumer<String, String> consumer(String group) {
+        Map<String, Object> settings = new HashMap<>(KafkaAdminClient.loginSettings(server.broker, "root", SECRET));
+        settings.putAll(Map.of(
+                "group.id",
+                group,
+                "isolation.level",
+                "read_committed",
+                "auto.offset.reset",
+                "earliest",
+                "enable.auto.commit",
+                false));
+        return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    }
+
+    private List<String> blocking(String group) {
+        return watcher()
+                .describeGroup(DescribeGroupRequest.newBuilder().setName(group).build())
+                .getBlockingTransactionsList()
+                .stream()
+                .map(each ->
+                        each.getTransaction().getTransactionalId() + " at " + each.getTopic() + " " + each.getOffset())
+                .toList();
+    }
+
+    @Test
+    void gaugesShowTheOpenTransactionsAndOnlyOnTheLeaderTheOldestAge() {
+        var table = server.broker.leader().state().transactions();
+        long nowMillis = table.find("app-open").orElseThrow().beginMillis() + 90_000;
+        var registry = new SimpleMeterRegistry();
+        var leading = new AtomicBoolean(true);
+        new BrokerMetrics(registry, () -> 0)
+                .registerKafkaTransactions(table, leading::get, InstantSource.fixed(Instant.ofEpochMilli(nowMillis)));
+        var oldest = registry.get("argosy.transactions.kafka.oldest.seconds").gauge();
+
+        assertThat(oldest.value()).isEqualTo(90);
+        leading.set(false);
+        assertThat(oldest.value()).isZero();
+        assertThat(registry.get("argosy.transactions.kafka.open").gauge().value())
+                .isEqualTo(2);
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.User;
 import java.lang.reflect.Field;
@@ -29,6 +30,7 @@ import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -41,6 +43,8 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -197,12 +201,7 @@ final class KafkaTransactionsTest {
             KafkaFrameFuzzer.createTopic(old, "t");
             long producerId = init(old, "id");
             try (var current = new KafkaTestClient(server.broker.clientAddress().port())) {
-                current.call(
-                        new AddOffsetsToTxnRequestData()
-                                .setTransactionalId("id")
-                                .setProducerId(producerId)
-                                .setGroupId("g"),
-                        3);
+                assertThat(begin(current, "id", producerId)).isEqualTo(Errors.NONE);
 
                 old.send(new EndTxnRequestData().setTransactionalId("id").setProducerId(producerId), 3);
 
@@ -213,6 +212,37 @@ final class KafkaTransactionsTest {
                 assertThat(produce(current, "id", producerId, 0)).isEqualTo(Errors.NONE);
                 assertThat(abort(current, "id", producerId)).isEqualTo(Errors.NONE);
             }
+        }
+    }
+
+    @Test
+    void fullMemoryRejectsGrowthUntilATransactionEnds() throws Exception {
+        try (var server = new FileConfiguredBroker(directory);
+                var client = new KafkaTestClient(server.broker.clientAddress().port())) {
+            assertOk(server.adminChannel()
+                    .createTopic(CreateTopicRequest.newBuilder()
+                            .setName("t")
+                            .setQueueCount(200)
+                            .build())
+                    .getStatus());
+            long large = init(client, "large");
+            long next = init(client, "next");
+            assertThat(begin(client, "large", large)).isEqualTo(Errors.NONE);
+            int groups = 0;
+            for (int[] size : new int[][] {{200, 4096}, {10, 4096}, {10, 0}, {1, 0}}) {
+                Errors result;
+                do {
+                    result = stage(client, large, "g" + groups++, size[0], size[1]);
+                } while (result == Errors.NONE);
+                assertThat(result).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+            }
+
+            assertThat(produce(client, "large", large, 0)).isEqualTo(Errors.INVALID_RECORD);
+            assertThat(begin(client, "next", next)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+            assertThat(produce(client, "next", next, 0, 12)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+
+            assertThat(abort(client, "large", large)).isEqualTo(Errors.NONE);
+            assertThat(produce(client, "next", next, 0, 12)).isEqualTo(Errors.NONE);
         }
     }
 
@@ -274,7 +304,7 @@ final class KafkaTransactionsTest {
     }
 
     @SuppressWarnings("removal") // Only a consumer that has joined can otherwise create it.
-    private static ConsumerGroupMetadata groupWithoutMember() {
+    static ConsumerGroupMetadata groupWithoutMember() {
         return new ConsumerGroupMetadata("g");
     }
 
@@ -313,12 +343,48 @@ final class KafkaTransactionsTest {
         return client.<InitProducerIdResponseData>call(request, 4).producerId();
     }
 
+    private static Errors begin(KafkaTestClient client, String id, long producerId) {
+        var request = new AddOffsetsToTxnRequestData()
+                .setTransactionalId(id)
+                .setProducerId(producerId)
+                .setGroupId("g");
+        return Errors.forCode(
+                client.<AddOffsetsToTxnResponseData>call(request, 3).errorCode());
+    }
+
+    private static Errors stage(
+            KafkaTestClient client, long producerId, String group, int partitions, int metadataChars) {
+        var topic = new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic().setName("t");
+        for (int index = 0; index < partitions; index++) {
+            topic.partitions()
+                    .add(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()
+                            .setPartitionIndex(index)
+                            .setCommittedMetadata("m".repeat(metadataChars)));
+        }
+        var request = new TxnOffsetCommitRequestData()
+                .setTransactionalId("large")
+                .setProducerId(producerId)
+                .setGroupId(group)
+                .setTopics(List.of(topic));
+        return Errors.forCode(client.<TxnOffsetCommitResponseData>call(request, 3)
+                .topics()
+                .get(0)
+                .partitions()
+                .get(0)
+                .errorCode());
+    }
+
     private static Errors abort(KafkaTestClient client, String id, long producerId) {
         var request = new EndTxnRequestData().setTransactionalId(id).setProducerId(producerId);
         return Errors.forCode(client.<EndTxnResponseData>call(request, 3).errorCode());
     }
 
     private static Errors produce(KafkaTestClient client, @Nullable String id, long producerId, int sequence) {
+        return produce(client, id, producerId, sequence, 11);
+    }
+
+    private static Errors produce(
+            KafkaTestClient client, @Nullable String id, long producerId, int sequence, int version) {
         var batch = MemoryRecords.withTransactionalRecords(
                 Compression.NONE, producerId, (short) 0, sequence, new SimpleRecord(new byte[1]));
         var request = new ProduceRequestData().setTransactionalId(id).setAcks((short) -1);
@@ -326,7 +392,7 @@ final class KafkaTransactionsTest {
                 .add(new ProduceRequestData.TopicProduceData()
                         .setName("t")
                         .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData().setRecords(batch))));
-        var partition = client.<ProduceResponseData>call(request, 11)
+        var partition = client.<ProduceResponseData>call(request, version)
                 .responses()
                 .iterator()
                 .next()

@@ -94,6 +94,7 @@ public record ReplicatedState(
         BackupTable backup = new BackupTable(store, features);
         queues.onTrim(backup::onLogTrimmed);
         var transactions = new ProducerTransactionTable(store, queues, progress);
+        directory.setCoordinatorListener(transactions::abortAndForgetAll);
         RestoreApplier restores = new RestoreApplier(store, progress, backup, queues, transactions, features);
         pendingTable.setTicketNumbering(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);

@@ -246,8 +246,12 @@ public final class BrokerGroupCluster {
                                 : 1))
                 .orElse(0L);
         version = Math.max(version, state.restores().points().epoch());
-        // Running consumers keep their coordinator when the second broker group is added.
-        long epoch = state.directory().isEmpty() && state.consumerGroups().hasGenerations() ? FIRST_EPOCH : NO_EPOCH;
+        // Running consumers and transactional producers keep their coordinator when the second broker group is added.
+        long epoch = state.directory().isEmpty()
+                        && (state.consumerGroups().hasGenerations()
+                                || state.transactions().hasIds())
+                ? FIRST_EPOCH
+                : NO_EPOCH;
         return directory.with(new Listing(uuid, group.name(), Math.max(1, version), removed, epoch, addresses));
     }
 

@@ -162,7 +162,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     }
 
     /** The result is {@code DONE} only if the transaction with this begin index was still open. */
-    private void forceAbort(String transactionalId, long beginIndex, Consumer<Outcome<TransactionOutcome>> listener) {
+    public void forceAbort(String transactionalId, long beginIndex, Consumer<Outcome<TransactionOutcome>> listener) {
         var command = TransactionCommand.forceAbort(nowMillis(), transactionalId, beginIndex, newProducerId());
         proposer.propose(command, TransactionOutcome.class, listener);
     }

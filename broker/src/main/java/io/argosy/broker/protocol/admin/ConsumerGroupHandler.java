@@ -178,7 +178,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .countByReason(request.getName(), redaction));
         List<QueueView> queues = found.get().queues();
         response.addAllBlockingTransactions(
-                new KafkaTransactionHandler(dependencies, clock, call.caller()).blocking(queues));
+                new KafkaTransactionHandler(dependencies, clock, call.caller()).blocking(request.getName(), queues));
         for (QueueView queue : response.getUsesKafka() ? withEmptyQueues(request.getName(), queues) : queues) {
             GroupQueueInfo.Builder info = response.addQueuesBuilder()
                     .setTopic(topicName(queue.topicId()))

@@ -1,8 +1,9 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.queue.TransactionalRanges;
-import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.broker.state.transaction.TransactionOutcome;
 import io.argosy.broker.state.transaction.TransactionalProducer;
 import io.argosy.proto.v1.AdminStatus;
@@ -13,12 +14,16 @@ import io.argosy.proto.v1.KafkaTransaction;
 import io.argosy.proto.v1.ListTransactionsResponse;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
-import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Describes and aborts the open transactions of Kafka producers, for the admin service. */
 record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clock, AdminCaller caller) {
@@ -76,29 +81,63 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
                 .setTimeoutMillis(producer.timeoutMillis());
     }
 
-    /** Returns the oldest transactions at whose first record a consumer group has stopped. */
-    List<BlockingTransaction> blocking(List<QueueView> queues) {
-        Map<Long, BlockingTransaction> byBeginIndex = new TreeMap<>();
-        for (QueueView queue : queues) {
-            ranges().oldestOpen(queue.topicId(), queue.queueId())
-                    .filter(oldest -> waitsAt(queue, oldest.firstOffset()))
-                    .ifPresent(oldest -> Optional.ofNullable(open().get(oldest.beginIndex()))
-                            .ifPresent(producer -> byBeginIndex.putIfAbsent(
-                                    oldest.beginIndex(),
-                                    BlockingTransaction.newBuilder()
-                                            .setTransaction(toProto(producer))
-                                            .setTopic(dependencies.topics().nameOf(queue.topicId()))
-                                            .setQueueId(queue.queueId())
-                                            .setOffset(oldest.firstOffset())
-                                            .build())));
+    /** Returns the oldest transactions whose records or staged offsets a consumer group waits for. */
+    List<BlockingTransaction> blocking(String group, List<QueueView> queues) {
+        Map<Long, BlockingTransaction.Builder> byBeginIndex = new TreeMap<>();
+        for (QueueView queue : open().isEmpty() ? List.<QueueView>of() : withAssignedQueues(group, queues)) {
+            ranges().oldestOpen(queue.topicId(), queue.queueId()).ifPresent(oldest -> {
+                long stable = dependencies.state().queues().stableOffset(queue.topicId(), queue.queueId());
+                if (waitsAt(queue, oldest.firstOffset(), stable)) {
+                    byBeginIndex.putIfAbsent(oldest.beginIndex(), placeOf(queue, stable));
+                }
+            });
+            dependencies
+                    .state()
+                    .transactions()
+                    .transactionsWithOffset(new GroupQueueKey(group, queue.topicId(), queue.queueId()))
+                    .forEach(beginIndex -> byBeginIndex.putIfAbsent(beginIndex, placeOf(queue, queue.baseOffset())));
         }
-        return byBeginIndex.values().stream().limit(BLOCKING_MAX).toList();
+        return byBeginIndex.entrySet().stream()
+                .flatMap(entry -> Stream.ofNullable(open().get(entry.getKey()))
+                        .map(producer -> entry.getValue()
+                                .setTransaction(toProto(producer))
+                                .build()))
+                .limit(BLOCKING_MAX)
+                .toList();
     }
 
-    /** A Kafka consumer with {@code read_uncommitted} passes the offset. One that has received nothing may not commit. */
-    private static boolean waitsAt(QueueView queue, long offset) {
+    /** Adds the queues of Kafka members in which the consumer group has no stored progress. */
+    private Set<QueueView> withAssignedQueues(String group, List<QueueView> queues) {
+        Set<QueueView> all =
+                new TreeSet<>(Comparator.comparingInt(QueueView::topicId).thenComparingInt(QueueView::queueId));
+        all.addAll(queues);
+        for (var assignment : dependencies.leader().groupCoordinator().assignments(group)) {
+            dependencies
+                    .topics()
+                    .topic(assignment.topic())
+                    .ifPresent(topic -> assignment.queues().stream()
+                            .forEach(queueId -> all.add(new QueueView(
+                                    topic.topicId(), queueId, 0, 0, 0, 0, OptionalLong.empty(), 0, 0, true))));
+        }
+        return all;
+    }
+
+    private BlockingTransaction.Builder placeOf(QueueView queue, long offset) {
+        return BlockingTransaction.newBuilder()
+                .setTopic(dependencies.topics().nameOf(queue.topicId()))
+                .setQueueId(queue.queueId())
+                .setOffset(offset);
+    }
+
+    /**
+     * A Kafka consumer with {@code read_uncommitted} passes the stable offset. One that has received nothing may not commit.
+     *
+     * @param firstOffset below the stable offset if the transaction's first records are deleted
+     */
+    private static boolean waitsAt(QueueView queue, long firstOffset, long stableOffset) {
         long delivered = queue.ackedCountAboveBaseOffset() + queue.inFlight();
-        return queue.lacksOffset() || (queue.baseOffset() <= offset && offset <= queue.baseOffset() + delivered);
+        return queue.lacksOffset()
+                || (queue.baseOffset() <= stableOffset && firstOffset <= queue.baseOffset() + delivered);
     }
 
     /** Runs on the leader. */
@@ -118,15 +157,18 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
             call.end(NOT_OPEN);
             return;
         }
-        call.propose(
-                TransactionCommand.forceAbort(
-                        clock.millis(),
-                        request.getTransactionalId(),
-                        found.get().beginIndex(),
-                        new SecureRandom().nextLong(Long.MAX_VALUE)),
-                TransactionOutcome.class,
-                outcome -> FinishTransactionResponse.newBuilder()
-                        .setStatus(outcome.status() == TransactionOutcome.Status.DONE ? AdminResponses.OK : NOT_OPEN)
-                        .build());
+        dependencies
+                .leader()
+                .transactionCoordinator()
+                .forceAbort(request.getTransactionalId(), found.get().beginIndex(), outcome -> {
+                    if (outcome instanceof Outcome.Done<TransactionOutcome> done) {
+                        call.end(
+                                done.result().status() == TransactionOutcome.Status.DONE
+                                        ? AdminResponses.OK
+                                        : NOT_OPEN);
+                    } else {
+                        call.failOrForward(outcome);
+                    }
+                });
     }
 }

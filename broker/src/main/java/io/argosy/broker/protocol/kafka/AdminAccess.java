@@ -72,10 +72,13 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         }
     }
 
-    /** Records a missing permission, except on an invalid consumer group, even while access control only logs. */
+    /** Records a missing permission, except on an invalid consumer group or transactional ID, even while access control only logs. */
     void requireDescribe(KafkaCall<?> call, Resource resource, String name) {
-        boolean grantable = resource != Resource.GROUP
-                || ResourceNames.kafkaGroupNameError(name).isEmpty();
+        boolean grantable = switch (resource) {
+            case GROUP -> ResourceNames.kafkaGroupNameError(name).isEmpty();
+            case TRANSACTION -> ResourceNames.transactionalIdError(name).isEmpty();
+            case TOPIC, CLUSTER -> true;
+        };
         if (grantable && !ClientAuthorizer.hasAnyPermission(authorizer.table(), userOf(call), resource, name)) {
             var unused = authorizer.allows(call.context(), Action.DESCRIBE, resource, name);
         }

@@ -67,9 +67,14 @@ public record BrokerGroupDirectory(List<Listing> listings) {
 
     /** Returns the broker group with the highest epoch, unless it was removed. A lower epoch never becomes valid again. */
     public Optional<Listing> coordinator() {
+        return latestClaim().filter(listing -> !listing.removed);
+    }
+
+    /** Returns the broker group with the highest epoch, even if it was removed. */
+    Optional<Listing> latestClaim() {
         return listings.stream()
                 .max(Comparator.comparingLong(Listing::epoch).thenComparing(Listing::uuid))
-                .filter(listing -> listing.epoch != NO_EPOCH && !listing.removed);
+                .filter(listing -> listing.epoch != NO_EPOCH);
     }
 
     /** Returns the broker group's epoch if it is the coordinator, and otherwise {@link #NO_EPOCH}. */

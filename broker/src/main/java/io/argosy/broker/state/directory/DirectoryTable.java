@@ -2,6 +2,7 @@ package io.argosy.broker.state.directory;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -20,11 +21,23 @@ public final class DirectoryTable implements CommandApplier {
 
     private static final byte[] ROW_KEY = "directory".getBytes(StandardCharsets.US_ASCII);
 
+    /** Runs on the applier thread. */
+    public interface CoordinatorListener {
+        /** Another broker group is the coordinator, or has been since this one's last claim. Can be called repeatedly. */
+        void onOtherCoordinator(long logIndex, long entryTimeMillis);
+    }
+
+    private CoordinatorListener listener = (logIndex, entryTimeMillis) -> {};
     private volatile Optional<MergeDirectory> stored = Optional.empty();
     private boolean changed;
 
     public DirectoryTable(StateStore store) {
         reload(store);
+    }
+
+    /** Call it before the first entry is applied. */
+    public void setCoordinatorListener(CoordinatorListener listener) {
+        this.listener = listener;
     }
 
     /** Returns whether the broker group has never known another. */
@@ -59,10 +72,28 @@ public final class DirectoryTable implements CommandApplier {
     @Override
     public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         MergeDirectory command = MergeDirectory.decode(payload);
-        stored = Optional.of(new MergeDirectory(
-                entryTimeMillis, command.owner(), directoryOf(command.owner()).merge(command.directory())));
+        BrokerGroupDirectory before = directoryOf(command.owner());
+        BrokerGroupDirectory merged = before.merge(command.directory());
+        stored = Optional.of(new MergeDirectory(entryTimeMillis, command.owner(), merged));
         changed = true;
+        // The command can also have the owner's next claim. After a hand-over, the owner has its predecessor's name.
+        var others = new BrokerGroupDirectory(merged.listings().stream()
+                .filter(listing -> !listing.uuid().equals(command.owner()))
+                .toList());
+        String ownName = merged.find(command.owner()).map(Listing::name).orElse("");
+        if (before.merge(others)
+                .latestClaim()
+                .filter(claim -> !claim.name().equals(ownName))
+                .isPresent()) {
+            listener.onOtherCoordinator(entry.index(), entryTimeMillis);
+        }
         return NO_RESULT;
+    }
+
+    /** The next entry may read the listener's changes from the store. */
+    @Override
+    public boolean endsBatch() {
+        return true;
     }
 
     @Override

@@ -105,7 +105,7 @@ public final class RestoreApplier implements CommandApplier {
             points.add(new RestorePoints.Point(entry.index(), entryTimeMillis, Math.toIntExact(entry.term())));
             groupTable.removeKafkaMembers();
             if (!command.lossless()) {
-                transactions.onEntriesLost(entry.index(), entryTimeMillis);
+                transactions.abortAndForgetAll(entry.index(), entryTimeMillis);
             }
         }
         // After a forced recovery, the leader begins a new timeline because the recovery epoch has changed.

@@ -6,6 +6,7 @@ import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.RecordBatchApplier;
@@ -85,7 +86,7 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         reload(store);
     }
 
-    /** Returns empty for an ID that is unknown, or that was last initialized before a restore. May block on the state store. */
+    /** Returns empty for an ID that is unknown, or that was last initialized before {@link #abortAndForgetAll}. May block on the state store. */
     public Optional<TransactionalProducer> find(String transactionalId) {
         return ids.find(transactionalId).filter(this::isAfterRestore);
     }
@@ -124,6 +125,21 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
     /** Returns whether an open transaction has staged an offset. Ask before reading the committed offset. */
     public boolean hasStagedOffset(GroupQueueKey queue) {
         return stagedOffsets.isStaged(queue);
+    }
+
+    /** Returns the begin indexes of the open transactions that have staged an offset. */
+    public Set<Long> transactionsWithOffset(GroupQueueKey queue) {
+        return stagedOffsets.transactionsOf(queue);
+    }
+
+    /** Returns whether {@link #find} knows any ID. Blocks on the state store. */
+    public boolean hasIds() {
+        boolean[] found = {false};
+        scan("", producer -> {
+            found[0] = true;
+            return false;
+        });
+        return found[0];
     }
 
     @Override
@@ -209,6 +225,14 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
                 writes.put(openKey(logIndex), open.transactionalId().getBytes(UTF_8));
                 ids.put(open, logIndex, nowMillis);
             }
+            // The leader has reserved the user's quota for a new consumer group, but not until the commit.
+            groups.apply(
+                    new UpdateConsumerProgress(
+                            nowMillis,
+                            TransactionCommand.toProgress(nowMillis, command.offsets())
+                                    .groups(),
+                            List.of()),
+                    nowMillis);
             for (QueueChange change : command.offsets()) {
                 charge(
                         open,
@@ -325,10 +349,10 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
     }
 
     /**
-     * Aborts all open transactions and forgets all producers, because the lost entries may have held parts of their transactions.
-     * Their rows are replaced by the next INIT, or expire.
+     * Aborts all open transactions and forgets all producers, because lost entries may have held parts of their transactions, or
+     * another coordinator may have fenced them. Their rows are replaced by the next INIT, or expire.
      */
-    public void onEntriesLost(long logIndex, long nowMillis) {
+    public void abortAndForgetAll(long logIndex, long nowMillis) {
         if (ids.isEmpty()) {
             return;
         }

@@ -13,10 +13,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged}. */
+/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged} and {@link #transactionsOf}. */
 final class StagedOffsets {
 
     private static final byte ROW = (byte) 0x8e;
@@ -63,6 +64,10 @@ final class StagedOffsets {
         return transactionsByQueue.containsKey(queue);
     }
 
+    Set<Long> transactionsOf(GroupQueueKey queue) {
+        return Set.copyOf(transactionsByQueue.getOrDefault(queue, Map.of()).keySet());
+    }
+
     /** Returns the transactions that staged an offset of the queue before the given one did; all if that has staged none. */
     List<Long> transactionsBefore(GroupQueueKey queue, long beginIndex) {
         Map<Long, Long> staged = transactionsByQueue.getOrDefault(queue, Map.of());
@@ -95,7 +100,9 @@ final class StagedOffsets {
 
     private void add(long beginIndex, GroupQueueKey queue, CommittedOffset offset, long logIndex) {
         byTransaction.computeIfAbsent(beginIndex, index -> new TreeMap<>(ORDER)).put(queue, offset);
-        transactionsByQueue.computeIfAbsent(queue, key -> new HashMap<>()).put(beginIndex, logIndex);
+        transactionsByQueue
+                .computeIfAbsent(queue, key -> new ConcurrentHashMap<>())
+                .put(beginIndex, logIndex);
     }
 
     /** Removes an offset that is staged, and returns its size. */

@@ -15,7 +15,7 @@
  * 0x8c, user hash (8)                                        number of the user's IDs (4)
  * 0x8d, begin index (8)                                      transactional ID of an open transaction
  * 0x8e, begin index (8), topic ID (4), queue ID (4), group   staged offset (8), history epoch (4), log index (8), metadata
- * 0x8f                                                       log index of the last restore that may have lost entries (8)
+ * 0x8f                                                       log index of the last lossy restore or change of the coordinator (8)
  * </pre>
  */
 @NullMarked

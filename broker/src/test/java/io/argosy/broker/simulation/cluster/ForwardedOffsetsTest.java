@@ -15,6 +15,7 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
 import java.util.List;
@@ -52,6 +53,22 @@ final class ForwardedOffsetsTest {
         assertThat(world.await(local.commit(1, ""))).isEmpty();
         assertThatThrownBy(() -> world.await(new SimulatedConsumer("local", added).start()))
                 .hasMessageContaining("not the coordinator");
+    }
+
+    @Test
+    void brokerGroupWithALowerNameLeavesTheCoordinatorOfTransactions() {
+        var cluster = new SimulatedCluster(1, PlantedFault.NONE);
+        SimulatedLeader old = cluster.start("m");
+        old.propose(TransactionCommand.init(1, new TransactionCommand.Claim("sink", -1, (short) -1), 7, 60_000, 0));
+        cluster.run(100);
+
+        cluster.start("a");
+        cluster.running.forEach(cluster::refreshRoutes);
+        cluster.run(8000);
+
+        assertThat(old.cluster.stored().coordinator().map(listing -> listing.name()))
+                .contains("m");
+        assertThat(old.replica.state.transactions().find("sink")).isPresent();
     }
 
     @Test

@@ -4,13 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.records.RecordBatchOutcome;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
@@ -23,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -186,6 +193,160 @@ class ProducerTransactionTableTest {
 
         assertThat(next.isCurrent(8, (short) 0)).isTrue();
         assertThat(next.isPrevious(7, producer.epoch())).isTrue();
+    }
+
+    @Test
+    void initAtTheLastEpochAbortsAndItsRetrySurvivesARestart() {
+        Claim last = steps.init("a");
+        while (last.epoch() < Short.MAX_VALUE - 1) {
+            last = steps.init("a");
+        }
+        steps.send(steps.begin(last), 0, "x");
+
+        Claim next = TransactionFixture.claimOf("a", steps.init(last, 0));
+        restart();
+
+        assertThat(next.producerId()).isNotEqualTo(last.producerId());
+        assertThat(TransactionFixture.claimOf("a", steps.init(last, 0))).isEqualTo(next);
+        assertThat(steps.end(last, true).status()).isEqualTo(Status.FENCED);
+        assertThat(leader.queues.stableOffset(1, 0)).isOne();
+        assertThat(steps.values(0)).isEmpty();
+    }
+
+    @Test
+    void emptyAbortAfterACommitAndItsRetryDoNotFenceTheProducer() {
+        Claim first = steps.begin(steps.init("a"));
+        steps.send(first, 0, "x");
+        Claim second = TransactionFixture.claimOf("a", steps.end(first, true, true));
+
+        Claim third = TransactionFixture.claimOf("a", steps.end(second, false, true));
+
+        assertThat(TransactionFixture.claimOf("a", steps.end(second, false, true)))
+                .isEqualTo(third);
+        steps.send(steps.begin(third), 0, "y");
+        steps.end(third, true, true);
+        assertThat(steps.values(0)).containsExactly("x", "y");
+    }
+
+    @Test
+    void commitAfterTheProducerHasRaisedItsEpochDoesNotConfirmTheAbortedRecords() {
+        Claim a = steps.begin(steps.init("a"));
+        steps.send(a, 0, "x");
+
+        Claim raised = TransactionFixture.claimOf("a", steps.init(a, 0));
+
+        assertThat(steps.end(raised, true).status()).isEqualTo(Status.NOT_OPEN);
+        assertThat(steps.send(raised, 0, "y")).isEqualTo(RecordBatchOutcome.Status.NO_TRANSACTION);
+        assertThat(steps.values(0)).isEmpty();
+    }
+
+    @Test
+    void producerOfAForgottenIdContinuesOnlyAfterAnInit() {
+        var forgotten = new Claim("a", 7, (short) 3);
+        assertThat(steps.end(forgotten, false).status()).isEqualTo(Status.UNKNOWN_PRODUCER);
+
+        Claim recovered = steps.begin(TransactionFixture.claimOf("a", steps.init(forgotten, 0)));
+
+        assertThat(steps.send(recovered, 0, "x")).isEqualTo(RecordBatchOutcome.Status.STORED);
+    }
+
+    @Test
+    void timeoutReleasesStagedOffsetsAndRejectsEveryLaterStep() {
+        Claim a = steps.begin(steps.init("a"));
+        stage(a, false, 1);
+
+        forceAbort(leader.state.transactions().open().firstKey());
+
+        assertThat(List.of(steps.apply(TransactionCommand.begin(1, a)).status(), stage(a, true, 2)))
+                .containsOnly(Status.FORCE_ABORTED);
+        assertThat(steps.send(a, 0, "x")).isEqualTo(RecordBatchOutcome.Status.NO_TRANSACTION);
+        assertThat(leader.state.transactions().hasStagedOffset(QUEUE)).isFalse();
+        assertThat(committedOffset()).isEmpty();
+    }
+
+    @Test
+    void stableOffsetDoesNotFallBelowDeletedRecords() {
+        Claim a = steps.begin(steps.init("a"));
+        Stream.of("x", "y", "z").forEach(text -> steps.send(a, 0, text));
+
+        leader.commit(new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(1, 0, 2))));
+
+        assertThat(leader.queues.stableOffset(1, 0))
+                .isEqualTo(leader.queues.minOffset(1, 0))
+                .isEqualTo(2);
+        steps.end(a, true);
+        assertThat(steps.values(0)).containsExactly("z");
+    }
+
+    @Test
+    void commitDoesNotBringBackTheOffsetOfADeletedTopic() {
+        Claim a = steps.begin(steps.init("a"));
+        steps.send(a, 0, "x");
+        stage(a, false, 1);
+        leader.commit(new DeleteTopic(1, "orders", 0));
+        restart();
+
+        assertThat(steps.end(a, true).status()).isEqualTo(Status.DONE);
+
+        assertThat(committedOffset()).isEmpty();
+        assertThat(leader.state.transactions().hasStagedOffset(QUEUE)).isFalse();
+    }
+
+    @Test
+    void stagingCreatesTheConsumerGroupAndItsExpiryLosesNoOffset() {
+        Claim a = steps.begin(steps.init("a"));
+        stage(a, false, 1);
+        assertThat(leader.groupTable.groups()).as("the quota counts these").containsExactly("g");
+
+        leader.commit(new DeleteConsumerGroup(1, "g", 0, 0));
+        steps.end(a, true);
+
+        assertThat(committedOffset()).contains(1L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void coordinatorThatMovesAwayAndBackFencesItsProducers(boolean inOneStep) {
+        Listing own = listing(1, "g1", 1);
+        Listing other = listing(2, "g2", 2);
+        mergeDirectory(own);
+        Claim a = steps.begin(steps.init("a"));
+        steps.send(a, 0, "x");
+
+        if (!inOneStep) {
+            mergeDirectory(own, other);
+            assertThat(leader.queues.stableOffset(1, 0)).isOne();
+        }
+        mergeDirectory(own.withEpoch(3), other);
+        restart();
+
+        assertThat(steps.end(a, true).status()).isEqualTo(Status.UNKNOWN_PRODUCER);
+        Claim next = steps.begin(steps.init("a"));
+        steps.send(next, 0, "y");
+        mergeDirectory(own.withEpoch(4), other);
+        steps.end(next, true);
+        assertThat(steps.values(0)).containsExactly("y");
+    }
+
+    @Test
+    void successorOfAHandOverKeepsTheTransactions() {
+        Listing before = listing(1, "g1", 2);
+        Listing other = listing(2, "g2", 1);
+        mergeDirectory(before, other);
+        Claim a = steps.begin(steps.init("a"));
+
+        mergeDirectory(listing(3, "g1", BrokerGroupDirectory.NO_EPOCH), before.asRemoved(), other);
+        mergeDirectory(listing(3, "g1", 3));
+
+        assertThat(steps.end(a, true).status()).isEqualTo(Status.DONE);
+    }
+
+    private static Listing listing(int id, String name, long epoch) {
+        return new Listing(new UUID(0, id), name, 1, false, epoch, List.of());
+    }
+
+    private void mergeDirectory(Listing own, Listing... others) {
+        leader.commit(new MergeDirectory(1, own.uuid(), new BrokerGroupDirectory(List.of(others)).with(own)));
     }
 
     @Test
