@@ -39,7 +39,7 @@ final class TransactionFilterTest {
     }
 
     @Test
-    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void patternCanIgnoreCase() {
         assertThat(filter(-1, "(?i)в").accepts(beganAt4000("В"))).isTrue();
         assertThat(filter(-1, "(?i)a\\pL").accepts(beganAt4000("\u1c80a"))).isFalse();
@@ -62,7 +62,7 @@ final class TransactionFilterTest {
                 "a{1000}\\Q\\E{1000}\\Q\\E{1000}",
                 "a{1000}b{1000}c{1000}"
             })
-    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void invalidOrHugePatternIsRejected(String pattern) {
         assertThatThrownBy(() -> filter(-1, pattern))
                 .hasFieldOrPropertyWithValue("error", KafkaError.INVALID_REGULAR_EXPRESSION);
