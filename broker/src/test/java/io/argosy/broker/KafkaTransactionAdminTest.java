@@ -138,9 +138,12 @@ final class KafkaTransactionAdminTest {
         List<String> ids =
                 IntStream.range(0, 20).mapToObj(i -> "x".repeat(1000) + i).toList();
         try (var root = KafkaAdminClient.logIn(server.broker, "root", SECRET)) {
-            root.admin().fenceProducers(ids).all().get();
+            // Within one call, the client backs off after each ID.
+            for (String id : ids) {
+                root.admin().fenceProducers(List.of(id)).all().get();
+            }
 
-            var slow = new ListTransactionsOptions().filterOnTransactionalIdPattern("(x*){50}x\\d+");
+            var slow = new ListTransactionsOptions().filterOnTransactionalIdPattern("(x*){300}x\\d+");
             assertThat(root.admin().listTransactions(slow).all().get())
                     .extracting(listing -> listing.transactionalId())
                     .containsExactlyInAnyOrderElementsOf(ids);
