@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -39,6 +40,8 @@ final class CompactionPass {
     private final DirtySection dirty;
     private final KeyOffsetMap map;
     private final long expiredTombstoneIndex;
+    private final BooleanSupplier isCurrent;
+    private final long startMillis;
     private boolean leavesTombstones;
     private boolean finished;
 
@@ -47,7 +50,12 @@ final class CompactionPass {
     private boolean mapped;
     private final Set<Long> doneFileIds = new HashSet<>();
 
-    CompactionPass(Compactor.Dependencies dependencies, TopicView topic, DirtySection dirty, long jobBytes) {
+    CompactionPass(
+            Compactor.Dependencies dependencies,
+            TopicView topic,
+            DirtySection dirty,
+            long jobBytes,
+            BooleanSupplier isCurrent) {
         this.state = dependencies.state();
         this.queues = state.queues();
         this.job = dependencies.job();
@@ -55,6 +63,8 @@ final class CompactionPass {
         this.clock = dependencies.clock();
         this.topic = topic;
         this.dirty = dirty;
+        this.isCurrent = isCurrent;
+        this.startMillis = clock.millis();
         this.map = new KeyOffsetMap(topic.queueCount(), dirty.offsetCount(), jobBytes);
         this.expiredTombstoneIndex = progress()
                 .expiredTombstoneIndex(clock.millis(), topic.compaction().deleteRetention());
@@ -63,6 +73,15 @@ final class CompactionPass {
 
     TopicView topic() {
         return topic;
+    }
+
+    /** Returns whether this replica still leads in the term in which the pass began. */
+    boolean isCurrent() {
+        return isCurrent.getAsBoolean();
+    }
+
+    long elapsedMillis() {
+        return clock.millis() - startMillis;
     }
 
     boolean isFinished() {

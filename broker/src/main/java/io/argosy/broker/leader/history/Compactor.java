@@ -54,8 +54,6 @@ public final class Compactor {
     private final QueueIndex queues;
     private final Map<Integer, Long> pauseEndsByTopicId = new HashMap<>();
     private @Nullable CompactionPass pass;
-    private BooleanSupplier passIsCurrent = () -> false;
-    private long passStartMillis;
     private int lastTopicId;
 
     public Compactor(Dependencies dependencies) {
@@ -85,16 +83,14 @@ public final class Compactor {
             double usedRatio,
             long jobBytes,
             BooleanSupplier isCurrent) {
-        if (pass != null && !(passIsCurrent.getAsBoolean() && isUnchanged(pass.topic(), retainedBytes))) {
+        if (pass != null && !(pass.isCurrent() && isUnchanged(pass.topic(), retainedBytes))) {
             pass = null;
         }
         return dependencies
                 .steps
                 .runAfter(0, () -> {
                     if (pass == null) {
-                        pass = nextPass(retainedBytes, appliedIndex, usedRatio, jobBytes);
-                        passIsCurrent = isCurrent;
-                        passStartMillis = dependencies.clock.millis();
+                        pass = nextPass(retainedBytes, appliedIndex, usedRatio, jobBytes, isCurrent);
                     }
                     CompactionPass current = pass;
                     return current == null
@@ -102,8 +98,7 @@ public final class Compactor {
                             : current.runStep(jobBytes).thenApply(done -> {
                                 if (current.isFinished()) {
                                     pass = null;
-                                    pause(Math.max(
-                                            PAUSE_MIN.toMillis(), dependencies.clock.millis() - passStartMillis));
+                                    pause(Math.max(PAUSE_MIN.toMillis(), current.elapsedMillis()));
                                 }
                                 return true;
                             });
@@ -137,7 +132,11 @@ public final class Compactor {
     }
 
     private @Nullable CompactionPass nextPass(
-            NavigableMap<Integer, Long> retainedBytes, long appliedIndex, double usedRatio, long jobBytes) {
+            NavigableMap<Integer, Long> retainedBytes,
+            long appliedIndex,
+            double usedRatio,
+            long jobBytes,
+            BooleanSupplier isCurrent) {
         long nowMillis = dependencies.clock.millis();
         pauseEndsByTopicId
                 .values()
@@ -162,7 +161,7 @@ public final class Compactor {
                     dirtyBytes, dirtyBytes > 0 || progress.cleanIndex() == 0 ? earliestMillis : Long.MAX_VALUE)) {
                 DirtySection dirty = DirtySection.find(queues, topic, appliedIndex, nowMillis);
                 if (rule.isDue(dirty.endBytes() - progress.cleanBytes(), dirty.oldestMillis())) {
-                    return new CompactionPass(dependencies, topic, dirty, jobBytes);
+                    return new CompactionPass(dependencies, topic, dirty, jobBytes, isCurrent);
                 }
             }
         }

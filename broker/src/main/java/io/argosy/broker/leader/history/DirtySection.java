@@ -22,6 +22,10 @@ record DirtySection(long[] firstOffsets, long offsetCount, long endIndex, long e
         long minLagMillis = topic.compaction().minLag().toMillis();
         long endIndex = appliedIndex;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            if (minLagMillis == 0
+                    && queues.transactions().oldestOpen(topicId, queueId).isEmpty()) {
+                continue;
+            }
             long stable = queues.stableOffset(topicId, queueId);
             long tooYoung = minLagMillis == 0
                     ? stable

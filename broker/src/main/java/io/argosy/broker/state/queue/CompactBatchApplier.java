@@ -61,6 +61,7 @@ public final class CompactBatchApplier implements CommandApplier {
 
     private final TopicTable topics;
     private final QueueIndex queues;
+    private final NewRange newRange = new NewRange();
     private final PendingMessageTable pendingTable;
     private final FeatureLevel features;
     private ProducerSequenceStore producers;
@@ -209,16 +210,19 @@ public final class CompactBatchApplier implements CommandApplier {
         TagHashes inBatch = tagHashes(batch);
         TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
         MessageTtls ttls = MessageTtls.of(batch, firstOrdinal).resolve(topic, features);
-        long base = queues.appendMultiQueuePart(
+        long base = queues.append(
                 topic,
                 batch.queueId(),
-                logIndex,
-                firstOrdinal,
-                batch.count(),
-                entryTimeMillis,
-                inEntry,
-                ttls,
-                sizeBytes);
+                newRange.set(
+                        logIndex,
+                        firstOrdinal,
+                        batch.count(),
+                        entryTimeMillis,
+                        inEntry,
+                        TagHashes.NONE,
+                        ttls,
+                        sizeBytes),
+                /* sharesEntry= */ true);
         if (batch.producerId() != 0) {
             producers.recordMultiQueueBatch(logIndex, batch, newestMessageIdCounter(batch, row), base, entryTimeMillis);
         }

@@ -1,9 +1,5 @@
 package io.argosy.broker.state.queue;
 
-import static io.argosy.broker.state.queue.ConsecutiveMessageRange.NO_BATCH_TIME;
-import static io.argosy.broker.state.queue.TopicOffsets.QUEUES_PER_BLOCK;
-import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
-
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
@@ -16,33 +12,24 @@ import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.history.StartOffsets;
 import io.argosy.broker.state.saved.SavedMessageTable;
-import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of
@@ -56,20 +43,12 @@ import org.jspecify.annotations.Nullable;
  * because it determines the queue's next offset.
  *
  * <p>Until the first job has set the {@link #movedIndex}, the rules of feature levels below 21 apply too: a trim deletes the
- * messages up to its log index, except those in the {@link SavedMessageTable}, and the messages that have expired at its time. The
- * minimum offset is then derived from the last trim on demand. That trim is stored in {@link Family#META} under {@code trim}: log
- * index (8 bytes), time (8 bytes).
+ * messages up to its log index, except those in the {@link SavedMessageTable}, and the messages that have expired at its time.
+ *
+ * <p>This class applies the commands that delete messages. {@link QueueAppender} writes new rows, {@link RangeLocator} finds the
+ * ranges that readers see, and {@link DerivedMinOffsets} has the earlier rules.
  */
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
-
-    private static final byte[] TRIM_POINT_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
-
-    /** The number of index rows that are scanned for a queue's new minimum offset before a binary search is cheaper. */
-    private static final int SCANNED_ROWS_MAX = 32;
-
-    // A consumer group acknowledges the gaps that one search returns, which takes memory for each range and offset.
-    private static final int GAP_SEARCH_RANGES_MAX = 2048;
-    private static final int GAP_SEARCH_OFFSETS_MAX = 4 << 20;
 
     private final StateStore store;
     private final TopicTable topics;
@@ -80,19 +59,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final HistoryUsage historyUsage;
     private final TransactionalRanges transactions;
     private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
-
-    private volatile @Nullable TopicOffsets[] offsetsByTopicId = new @Nullable TopicOffsets[16];
-    private volatile TrimPoint trim;
-    private volatile ExpiryFloors expiryFloors;
-    private volatile ExpiringTopics expiringTopics;
-    private final QueueIndexWriteBuffer.Limits bufferLimits;
-    private volatile QueueIndexReader reader;
-    private final LongAdder appendedCount = new LongAdder();
     private final TopicLogBytes logBytes;
+    private final QueueOffsetCache offsets;
+    private final DerivedMinOffsets derivedMinOffsets;
+    private final RangeLocator locator;
+    private final QueueAppender appender;
+
+    private volatile TrimPoint trim;
+    private volatile QueueIndexReader reader;
 
     // Only the applier thread uses the following fields.
-    private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.QUEUE_INDEX);
-    private QueueIndexWriteBuffer buffer;
+    private final NewRange newRange = new NewRange();
+    private final QueueAppendListener endOffsetListener = this::notifyListeners;
     private boolean trimPointChanged;
     private LongBinaryOperator trimIndexLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
@@ -103,16 +81,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private LongPredicate expirySuspended = millis -> false;
     private BooleanSupplier exactExpiryEnabled = () -> false;
 
-    private int[] dirtyQueues = new int[16];
-    private int dirtyQueueCount;
     private Map<Integer, CompactionProgress> cleanedCompactions = Map.of();
     private final QueueIndexCleaner cleaner = new QueueIndexCleaner(this::isTrimmed);
-
-    /**
-     * The boundary of a trim (a deletion of old messages). Messages up to the log index are deleted unless they are
-     * saved. Messages that exceeded their topic's retention at the given time are always deleted.
-     */
-    private record TrimPoint(long logIndex, long timeMillis, long generation) {}
 
     /** Creates an index whose moved messages cannot be read. */
     public QueueIndex(StateStore store, TopicTable topics) {
@@ -140,30 +110,21 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.store = store;
         this.topics = topics;
         this.savedMessages = new SavedMessageTable(store);
-        this.bufferLimits = bufferLimits;
-        this.buffer = loadWriteBuffer(store, topics, bufferLimits, pendingWrites);
-        this.reader = new QueueIndexReader(store, buffer, movedRows);
-        this.trim = loadTrimPoint(store, 1);
+        this.offsets = new QueueOffsetCache(topics, this::reader);
+        this.derivedMinOffsets = new DerivedMinOffsets(store, topics, savedMessages, offsets, this::reader);
+        this.locator = new RangeLocator(this, topics, this::reader);
+        this.appender = new QueueAppender(store, topics, offsets, bufferLimits);
+        this.reader = new QueueIndexReader(store, appender.buffer(), movedRows);
+        this.trim = TrimPoint.load(store, 1);
         this.appliedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
-        this.expiryFloors = new ExpiryFloors(store);
-        this.expiringTopics = new ExpiringTopics(store);
         topics.beforeRetentionChange(this::recordExpiryFloor);
         topics.onDelete(this::onTopicDeleted);
-        topics.onQueuesAdded(this::onQueuesAdded);
+        topics.onQueuesAdded(offsets::onQueuesAdded);
     }
 
-    private static QueueIndexWriteBuffer loadWriteBuffer(
-            StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits limits, StoreWriteBuffer writes) {
-        return new QueueIndexWriteBuffer(
-                store, topicId -> topics.topicIncludingDeleted(topicId).isPresent(), limits, writes);
-    }
-
-    private static TrimPoint loadTrimPoint(StateStore store, long generation) {
-        return store.get(Family.META, TRIM_POINT_KEY)
-                .map(ByteBuffer::wrap)
-                .map(value -> new TrimPoint(value.getLong(), value.getLong(), generation))
-                .orElse(new TrimPoint(0, 0, 0));
+    private QueueIndexReader reader() {
+        return reader;
     }
 
     /** Registers a listener for new messages. Call it before the first entry is applied. */
@@ -269,25 +230,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the gaps and aborted ranges among the next ranges from the offset on. It fails as {@link #locate} does. */
     public List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
-        List<OffsetInterval> gaps = new ArrayList<>();
-        long from = Math.max(offset, minOffset(topicId, queueId));
-        int[] rangesLeft = {GAP_SEARCH_RANGES_MAX};
-        visitRanges(topicId, queueId, from, stableOffset(topicId, queueId), range -> {
-            if (range.isGap() || isAborted(topicId, queueId, range)) {
-                gaps.add(new OffsetInterval(Math.max(from, range.baseOffset()), range.endOffset()));
-            }
-            return --rangesLeft[0] > 0 && range.endOffset() - from < GAP_SEARCH_OFFSETS_MAX;
-        });
-        return gaps;
+        return locator.gaps(topicId, queueId, offset);
     }
 
     void visitRemainingRanges(int topicId, int queueId, ContiguousRanges ranges) {
-        while (!ranges.isDone()) {
-            reader.visitRows(topicId, queueId, ranges);
-            if (!ranges.isDone()) {
-                ranges.skipTo(offsetAfterMissingRow(topicId, queueId, ranges.nextOffset()));
-            }
-        }
+        locator.visitRemainingRanges(topicId, queueId, ranges);
     }
 
     /** Returns the first offset of the retained range that holds a position within {@link #cumulativeQueueBytes}. */
@@ -301,7 +248,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     public TopicIndexScanner scanner(int topicId) {
-        return new TopicIndexScanner(this, reader, topicId);
+        return new TopicIndexScanner(this, reader, offsets, topicId);
     }
 
     /** Returns whether no message expires by age at the given time; see {@link #suspendExpiryWhile}. */
@@ -311,12 +258,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns false if no visible message of the topic has ever had a time to live. Does not block. */
     public boolean hasExpiringMessages(int topicId) {
-        return expiringTopics.contains(topicId);
+        return appender.hasExpiringMessages(topicId);
     }
 
     /** Returns the number of messages appended since this process started. */
     public long appendedCount() {
-        return appendedCount.sum();
+        return appender.appendedCount();
     }
 
     /**
@@ -324,7 +271,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * snapshot is installed, so only differences are meaningful. Does not block.
      */
     public long appendedBytes(int topicId) {
-        TopicOffsets cache = offsets(topicId, 0);
+        TopicOffsets cache = offsets.find(topicId, 0);
         return cache == null ? 0 : cache.appendedBytes.get();
     }
 
@@ -338,40 +285,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * {@link ConsecutiveMessageRange#cumulativeBytesAtStart} to get the size of the messages from there on.
      */
     public long cumulativeQueueBytes(int topicId, int queueId) {
-        TopicOffsets cache = offsets(topicId, queueId);
-        if (cache == null) {
-            return 0;
-        }
-        loadEndOffset(cache, topicId, queueId);
-        return cache.visibleCumulativeBytes.get(queueId);
+        return offsets.endBytes(topicId, queueId);
     }
 
     @Override
     public long minOffset(int topicId, int queueId) {
         // The first job stores the derived offsets before it sets the moved index, so that index is read first.
-        long derived = movedIndex() == 0 ? derivedMinOffset(topicId, queueId) : 0;
+        long derived = movedIndex() == 0 ? derivedMinOffsets.minOffset(topicId, queueId, trim) : 0;
         return Math.max(derived, startOffsets.get(topicId, queueId));
-    }
-
-    private long derivedMinOffset(int topicId, int queueId) {
-        TopicOffsets cache = offsets(topicId, queueId);
-        TrimPoint point = trim;
-        if (cache == null || (point.logIndex == 0 && point.timeMillis == 0)) {
-            return 0;
-        }
-        if (cache.minOffsetTrimGenerations.get(queueId) == point.generation) {
-            return cache.minOffsets.get(queueId);
-        }
-        long max = maxOffset(topicId, queueId);
-        Optional<MessagePosition> first =
-                firstRetainedMessage(topicId, queueId, cache.minOffsets.get(queueId), max, point);
-        first.ifPresent(position -> cache.firstMessages.set(queueId, position));
-        long found = first.map(MessagePosition::offset).orElse(max);
-        // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
-        // messages. Both results are lower bounds of the true minimum, so keep the higher one.
-        cache.minOffsets.accumulateAndGet(queueId, found, Math::max);
-        cache.minOffsetTrimGenerations.accumulateAndGet(queueId, point.generation, Math::max);
-        return cache.minOffsets.get(queueId);
     }
 
     /**
@@ -379,26 +300,22 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * except for the messages that are saved now, and all messages that are expired at the given time.
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
-        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryClockAfterTrim(trim, timeMillis), 0);
+        TrimPoint then = new TrimPoint(Math.max(trim.logIndex(), upToIndex), expiryClockAfterTrim(trim, timeMillis), 0);
         long min = minOffset(topicId, queueId);
         long max = maxOffset(topicId, queueId);
-        return firstRetainedMessage(topicId, queueId, min, max, then)
+        return derivedMinOffsets
+                .firstRetainedMessage(topicId, queueId, min, max, then)
                 .map(MessagePosition::offset)
                 .orElse(max);
     }
 
     private long expiryClockAfterTrim(TrimPoint previous, long trimMillis) {
-        return expirySuspended.test(trimMillis) ? previous.timeMillis : Math.max(previous.timeMillis, trimMillis);
+        return expirySuspended.test(trimMillis) ? previous.timeMillis() : Math.max(previous.timeMillis(), trimMillis);
     }
 
     @Override
     public long maxOffset(int topicId, int queueId) {
-        TopicOffsets cache = offsets(topicId, queueId);
-        if (cache == null) {
-            return 0;
-        }
-        loadEndOffset(cache, topicId, queueId);
-        return cache.visibleEndOffsets.get(queueId);
+        return offsets.endOffset(topicId, queueId);
     }
 
     @Override
@@ -415,34 +332,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns whether a range's transaction was aborted. That is unknown of deleted messages, so these count as aborted. */
     public boolean isAborted(int topicId, int queueId, ConsecutiveMessageRange range) {
-        return range.transaction() != ConsecutiveMessageRange.NO_TRANSACTION
-                && (transactions.isAborted(topicId, queueId, range.transaction())
-                        || range.endOffset() <= startOffsets.get(topicId, queueId));
-    }
-
-    private ConsecutiveMessageRange markIfAborted(int topicId, int queueId, ConsecutiveMessageRange range) {
-        return isAborted(topicId, queueId, range) ? range.asAborted() : range;
-    }
-
-    /** Reads the queue's end offset, end bytes and highest record time from the store, unless they are cached. */
-    private void loadEndOffset(TopicOffsets cache, int topicId, int queueId) {
-        if (cache.visibleEndOffsets.get(queueId) != UNKNOWN) {
-            return;
-        }
-        Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, Long.MAX_VALUE);
-        // Cache the values, unless the applier thread has set newer ones in the meantime. The offset comes last,
-        // because
-        // a known offset tells other threads that all are known.
-        cache.highestRecordTimes.compareAndSet(
-                queueId,
-                UNKNOWN,
-                last.map(ConsecutiveMessageRange::highestRecordTimeSoFarMillis).orElse(0L));
-        cache.visibleCumulativeBytes.compareAndSet(
-                queueId,
-                UNKNOWN,
-                last.map(ConsecutiveMessageRange::cumulativeBytesAtEnd).orElse(0L));
-        cache.visibleEndOffsets.compareAndSet(
-                queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
+        return locator.isAborted(topicId, queueId, range);
     }
 
     /**
@@ -475,56 +365,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Like the other methods, within an interval that can extend to {@link #maxOffset}. */
     public List<ConsecutiveMessageRange> locate(
-            int topicId, int queueId, OffsetInterval offsets, int messagesMax, int rangesMax, long bytesMax) {
-        long from = Math.max(offsets.from(), minOffset(topicId, queueId));
-        long to = messagesMax > 0 ? offsets.to() : from;
-        List<ConsecutiveMessageRange> ranges = new ArrayList<>();
-        var visitor = new ContiguousRanges(from, to, new Predicate<>() {
-            private long messagesLeft = messagesMax;
-            private long bytesLeft = bytesMax;
-
-            @Override
-            public boolean test(ConsecutiveMessageRange range) {
-                if (range.isGap()) {
-                    return true;
-                }
-                ConsecutiveMessageRange part =
-                        range.subRange(from, Math.min(to, Math.max(from, range.baseOffset()) + messagesLeft));
-                ranges.add(markIfAborted(topicId, queueId, part));
-                messagesLeft -= part.count();
-                bytesLeft -= part.sizeBytes();
-                return ranges.size() < rangesMax && messagesLeft > 0 && bytesLeft > 0;
-            }
-        });
-        try {
-            reader.visitRows(topicId, queueId, visitor);
-        } catch (CorruptEntryException e) {
-            if (ranges.isEmpty()) {
-                throw e;
-            }
-            return ranges; // The next call begins at the unreadable file, and fails.
-        }
-        if (visitor.isDone()) {
-            return ranges;
-        }
-        long next = offsetAfterMissingRow(topicId, queueId, visitor.nextOffset());
-        return next == Long.MAX_VALUE
-                ? List.of()
-                : locate(topicId, queueId, new OffsetInterval(next, to), messagesMax, rangesMax, bytesMax);
-    }
-
-    /**
-     * Returns where a reader continues that found no row for an offset, because the message was deleted meanwhile. That is {@code
-     * Long.MAX_VALUE} if the whole topic is gone.
-     *
-     * @throws CorruptEntryException if the message is not deleted, so that the reader must not skip it
-     */
-    private long offsetAfterMissingRow(int topicId, int queueId, long offset) {
-        long min = minOffset(topicId, queueId);
-        if (min > offset || topics.topicIncludingDeleted(topicId).isEmpty()) {
-            return min > offset ? min : Long.MAX_VALUE;
-        }
-        throw new CorruptEntryException("this replica has no index row for offset " + offset + " of queue " + queueId);
+            int topicId, int queueId, OffsetInterval interval, int messagesMax, int rangesMax, long bytesMax) {
+        return locator.locate(topicId, queueId, interval, messagesMax, rangesMax, bytesMax);
     }
 
     /** Returns the offset of the first message stored at or after the time; {@link #maxOffset} if there is none. */
@@ -560,26 +402,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public Optional<MessagePosition> firstMessageAtOrAfter(int topicId, int queueId, long offset) {
         long min = minOffset(topicId, queueId);
         long from = Math.max(offset, min);
-        Optional<MessagePosition> found = cachedFirstMessage(topicId, queueId).filter(first -> first.offset() == from);
+        Optional<MessagePosition> found =
+                offsets.cachedFirstMessage(topicId, queueId).filter(first -> first.offset() == from);
         if (found.isPresent() || from >= maxOffset(topicId, queueId)) {
             return found;
         }
         found = reader.readPosition(topicId, queueId, from);
-        found.filter(first -> from == min).ifPresent(first -> cacheFirstMessage(topicId, queueId, first));
+        found.filter(first -> from == min).ifPresent(first -> offsets.cacheFirstMessage(topicId, queueId, first));
         return found.isEmpty() && minOffset(topicId, queueId) > from
                 ? firstMessageAtOrAfter(topicId, queueId, from)
                 : found;
-    }
-
-    void cacheFirstMessage(int topicId, int queueId, MessagePosition position) {
-        TopicOffsets cache = offsets(topicId, queueId);
-        if (cache != null) {
-            cache.firstMessages.set(queueId, position);
-        }
-    }
-
-    private Optional<MessagePosition> cachedFirstMessage(int topicId, int queueId) {
-        return Optional.ofNullable(offsets(topicId, queueId)).map(cache -> cache.firstMessages.get(queueId));
     }
 
     /** Returns the store time of the queue's newest message; empty if the queue is empty. */
@@ -592,23 +424,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the offset of a log entry's message; empty if it was deleted, was never appended, is aborted or is not stable. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
-        long end = stableOffset(topicId, queueId);
-        long from = reader.binarySearchOffset(
-                topicId, queueId, minOffset(topicId, queueId), end, range -> range.logIndex() >= logIndex);
-        while (from < end) {
-            Optional<ConsecutiveMessageRange> located = reader.rangeAtOrAfter(topicId, queueId, from);
-            if (located.isEmpty() || located.get().logIndex() != logIndex) {
-                return OptionalLong.empty();
-            }
-            int place = ordinal - located.get().firstOrdinal();
-            if (!located.get().isGap() && place >= 0 && place < located.get().count()) {
-                return isAborted(topicId, queueId, located.get())
-                        ? OptionalLong.empty()
-                        : OptionalLong.of(located.get().baseOffset() + place);
-            }
-            from = located.get().endOffset();
-        }
-        return OptionalLong.empty();
+        return locator.offsetOf(topicId, queueId, logIndex, ordinal);
     }
 
     /** Returns the offset of the first message stored at or after the log index, or else {@link #maxOffset}. */
@@ -627,14 +443,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the last range of retained messages below the offset and the stable one; empty if there are none. */
     public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long wantedOffset) {
-        long offset = Math.min(wantedOffset, stableOffset(topicId, queueId));
-        long first = minOffset(topicId, queueId);
-        Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, offset);
-        while (last.isPresent() && last.get().isGap() && last.get().baseOffset() > first) {
-            last = reader.lastRangeBelow(topicId, queueId, last.get().baseOffset());
-        }
-        return last.filter(range -> !range.isGap() && range.endOffset() > first && offset > first)
-                .map(range -> markIfAborted(topicId, queueId, range.subRange(first, offset)));
+        return locator.rangeBefore(topicId, queueId, wantedOffset);
     }
 
     /**
@@ -652,95 +461,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the log index up to which entries are deleted on all replicas; 0 before the first trim. */
     public long trimIndex() {
-        return trim.logIndex;
+        return trim.logIndex();
     }
 
     /** Returns a counter that changes whenever retention may have deleted messages; 0 if retention has never run. */
     public long trimCount() {
-        return trim.generation;
-    }
-
-    /**
-     * Returns the first message in [floor, max) that is retained after the given trim. This runs for every queue after
-     * every trim. It reads nothing if the trim has not reached the queue, and otherwise scans forward from the previous
-     * result, because each step of a binary search is a backward seek in the store.
-     */
-    private Optional<MessagePosition> firstRetainedMessage(
-            int topicId, int queueId, long floor, long max, TrimPoint point) {
-        if (floor >= max) {
-            return Optional.empty();
-        }
-        RetentionBoundary boundary = retentionBoundary(topicId, queueId, point);
-        Optional<MessagePosition> previous =
-                cachedFirstMessage(topicId, queueId).filter(first -> first.offset() <= floor);
-        if (previous.isPresent() && previous.get().offset() == floor && boundary.retains(previous.get())) {
-            return previous;
-        }
-        TopicOffsets cache = offsets(topicId, queueId);
-        int block = queueId / QUEUES_PER_BLOCK;
-        if (cache != null
-                && cache.trimGenerationByQueueBlock.getAndAccumulate(block, point.generation, Math::max)
-                        < point.generation) {
-            cacheFirstMessages(cache, topicId, block * QUEUES_PER_BLOCK, point);
-            return firstRetainedMessage(topicId, queueId, cache.minOffsets.get(queueId), max, point);
-        }
-        List<MessagePosition> found = new ArrayList<>(1);
-        int[] rowsLeft = {SCANNED_ROWS_MAX};
-        reader.scanRows(
-                topicId,
-                queueId,
-                previous.map(MessagePosition::indexRowBaseOffset).orElse(0L),
-                max,
-                row -> {
-                    row.firstMatching(floor, max, boundary::retains).ifPresent(found::add);
-                    return found.isEmpty() && --rowsLeft[0] > 0;
-                });
-        if (rowsLeft[0] > 0) {
-            return found.stream().findFirst();
-        }
-        long offset = reader.binarySearchOffset(topicId, queueId, floor, max, boundary::retains);
-        // A later trim can delete the row meanwhile. The offset is then still a lower bound of the result.
-        return offset >= max
-                ? Optional.empty()
-                : reader.readPosition(topicId, queueId, offset)
-                        .or(() -> firstRetainedMessage(topicId, queueId, offset + 1, max, point));
-    }
-
-    /**
-     * Caches the first retained messages of a block of queues. A seek costs about as much as reading
-     * {@link #SCANNED_ROWS_MAX} rows, so the scan ends at the first queue that has more.
-     */
-    private void cacheFirstMessages(TopicOffsets cache, int topicId, int firstQueueId, TrimPoint point) {
-        int endQueueId = Math.min(firstQueueId + QUEUES_PER_BLOCK, cache.minOffsets.length());
-        Map<Integer, List<QueueIndexRow>> rowsByQueue = new HashMap<>();
-        store.scan(Family.QUEUE_INDEX, key(topicId, firstQueueId, 0), key(topicId, endQueueId, 0), (key, value) -> {
-            List<QueueIndexRow> rows =
-                    rowsByQueue.computeIfAbsent(ByteBuffer.wrap(key).getInt(Integer.BYTES), id -> new ArrayList<>());
-            rows.add(QueueIndexRow.of(key, value));
-            return rows.size() < SCANNED_ROWS_MAX;
-        });
-        rowsByQueue.forEach((queueId, rows) -> {
-            RetentionBoundary boundary = retentionBoundary(topicId, queueId, point);
-            long floor = cache.minOffsets.get(queueId);
-            long max = maxOffset(topicId, queueId);
-            Optional<MessagePosition> first = Optional.empty();
-            for (int i = 0; floor < max && first.isEmpty() && i < rows.size(); i++) {
-                if (i + 1 == rows.size() || rows.get(i + 1).baseOffset() > floor) {
-                    first = rows.get(i).firstMatching(floor, max, boundary::retains);
-                }
-            }
-            first.ifPresent(position -> {
-                cache.firstMessages.set(queueId, position);
-                cache.minOffsets.accumulateAndGet(queueId, position.offset(), Math::max);
-            });
-        });
-    }
-
-    /** Returns the oldest store time that is within the topic's retention, as of the given trim. */
-    private long retainedSinceMillis(int topicId, TrimPoint point) {
-        return topics.topicIncludingDeleted(topicId)
-                .map(topic -> expiryFloors.retainedSince(topic, point.timeMillis))
-                .orElse(Long.MIN_VALUE);
+        return trim.generation();
     }
 
     private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange range) {
@@ -748,7 +474,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // The derived minimum offset is found in the rows, so it must not pass rows that only a start offset has
         // deleted.
         return movedIndex == 0
-                ? !retentionBoundary(topicId, queueId, trim).retains(range)
+                ? !derivedMinOffsets.retains(topicId, queueId, range, trim)
                 : range.logIndex() <= movedIndex(topicId) || range.endOffset() <= startOffsets.get(topicId, queueId);
     }
 
@@ -758,32 +484,6 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             cleanedCompactions = history.manifest().compactions();
             cleaner.scheduleCleanup();
         }
-    }
-
-    /**
-     * Decides which messages of one queue are retained after a trim. All trimmed messages from the first saved one on are
-     * saved, because a trim never leaves a gap after saved messages.
-     */
-    private record RetentionBoundary(long trimIndex, long firstSavedOffset, long keptSinceMillis) {
-        boolean retains(ConsecutiveMessageRange range) {
-            return retains(range.endOffset() - 1, range.logIndex(), range.timestampMillis());
-        }
-
-        boolean retains(MessagePosition message) {
-            return retains(message.offset(), message.logIndex(), message.timestampMillis());
-        }
-
-        private boolean retains(long offset, long logIndex, long timestampMillis) {
-            return (logIndex > trimIndex || offset >= firstSavedOffset) && timestampMillis >= keptSinceMillis;
-        }
-    }
-
-    private RetentionBoundary retentionBoundary(int topicId, int queueId, TrimPoint point) {
-        long firstSaved = savedMessages
-                .find(topicId, queueId)
-                .map(SavedQueue::firstOffset)
-                .orElse(Long.MAX_VALUE);
-        return new RetentionBoundary(point.logIndex, firstSaved, retainedSinceMillis(topicId, point));
     }
 
     // The following methods are called only on the applier thread.
@@ -806,162 +506,22 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             TagHashes groups,
             MessageTtls ttls,
             int sizeBytes) {
-        return appendRow(
+        return append(
                 topic,
                 queueId,
-                logIndex,
-                firstOrdinal,
-                count,
-                timestampMillis,
-                NO_BATCH_TIME,
-                ConsecutiveMessageRange.NO_TRANSACTION,
-                tags,
-                groups,
-                ttls,
-                sizeBytes);
+                newRange.set(logIndex, firstOrdinal, count, timestampMillis, tags, groups, ttls, sizeBytes),
+                /* sharesEntry= */ false);
     }
 
     /**
-     * Appends a Kafka record batch, and returns the offset of its first record.
+     * Appends a range, and returns its first offset.
      *
-     * @param maxTimestampMillis the highest record time in the batch
      * @param sharesEntry whether the entry has other batches. If so, call {@link #finishLogEntry} after its last
      */
-    long appendRecordBatch(
-            TopicView topic,
-            int queueId,
-            long logIndex,
-            int firstOrdinal,
-            int count,
-            long timestampMillis,
-            long maxTimestampMillis,
-            long transaction,
-            MessageTtls ttls,
-            int sizeBytes,
-            boolean sharesEntry) {
-        long batchTime = Math.max(-1, maxTimestampMillis); // No search finds a negative time.
-        TagHashes none = TagHashes.NONE;
-        return sharesEntry
-                ? appendToBuffer(
-                        topic,
-                        queueId,
-                        logIndex,
-                        firstOrdinal,
-                        count,
-                        timestampMillis,
-                        batchTime,
-                        transaction,
-                        none,
-                        ttls,
-                        sizeBytes)
-                : appendRow(
-                        topic,
-                        queueId,
-                        logIndex,
-                        firstOrdinal,
-                        count,
-                        timestampMillis,
-                        batchTime,
-                        transaction,
-                        none,
-                        none,
-                        ttls,
-                        sizeBytes);
-    }
-
-    private long appendRow(
-            TopicView topic,
-            int queueId,
-            long logIndex,
-            int firstOrdinal,
-            int count,
-            long timestampMillis,
-            long batchTimeMillis,
-            long transaction,
-            TagHashes tags,
-            TagHashes groups,
-            MessageTtls ttls,
-            int sizeBytes) {
-        long base = assignOffsets(topic, queueId, count);
-        long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
-        savedMessages.onAppended(topic.topicId(), queueId, logIndex);
-        buffer.close(topic.topicId(), queueId, logIndex);
-        byte[] range = ConsecutiveMessageRange.encode(
-                logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore);
-        range = ConsecutiveMessageRange.withTransaction(
-                addRecordTimes(topic, queueId, range, timestampMillis, batchTimeMillis), transaction);
-        pendingWrites.put(key(topic.topicId(), queueId, base), addTtls(topic, range, ttls));
-        return base;
-    }
-
-    /** Appends one batch and returns its first offset. Call {@link #finishLogEntry} after the entry's last. */
-    long appendMultiQueuePart(
-            TopicView topic,
-            int queueId,
-            long logIndex,
-            int firstOrdinal,
-            int count,
-            long timestampMillis,
-            TagHashes tags,
-            MessageTtls ttls,
-            int sizeBytes) {
-        return appendToBuffer(
-                topic,
-                queueId,
-                logIndex,
-                firstOrdinal,
-                count,
-                timestampMillis,
-                NO_BATCH_TIME,
-                ConsecutiveMessageRange.NO_TRANSACTION,
-                tags,
-                ttls,
-                sizeBytes);
-    }
-
-    private long appendToBuffer(
-            TopicView topic,
-            int queueId,
-            long logIndex,
-            int firstOrdinal,
-            int count,
-            long timestampMillis,
-            long batchTimeMillis,
-            long transaction,
-            TagHashes tags,
-            MessageTtls ttls,
-            int sizeBytes) {
-        long base = assignOffsets(topic, queueId, count);
-        long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
-        byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(
-                logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
-        run = ConsecutiveMessageRange.withTransaction(
-                addRecordTimes(topic, queueId, run, timestampMillis, batchTimeMillis), transaction);
-        buffer.append(topic.topicId(), queueId, base, bytesBefore, addTtls(topic, run, ttls));
-        savedMessages.onAppended(topic.topicId(), queueId, logIndex);
-        return base;
-    }
-
-    /**
-     * Tracks the queue's highest record time, and stores it in the range unless the range's store time implies it. Queues
-     * without record batches need the tracking too: their first batch can be older than the messages before it.
-     */
-    private byte[] addRecordTimes(TopicView topic, int queueId, byte[] range, long storeMillis, long batchTimeMillis) {
-        TopicOffsets cache = offsetsOf(topic);
-        boolean isBatch = batchTimeMillis != NO_BATCH_TIME;
-        long highest = Math.max(cache.highestRecordTimes.get(queueId), isBatch ? batchTimeMillis : storeMillis);
-        cache.highestRecordTimes.setRelease(queueId, highest);
-        return isBatch || highest > storeMillis
-                ? ConsecutiveMessageRange.withRecordTimes(range, batchTimeMillis, highest)
-                : range;
-    }
-
-    private byte[] addTtls(TopicView topic, byte[] range, MessageTtls ttls) {
-        if (ttls == MessageTtls.NONE) {
-            return range;
-        }
-        expiringTopics.add(topic.topicId());
-        return ConsecutiveMessageRange.withTtls(range, ttls);
+    long append(TopicView topic, int queueId, NewRange range, boolean sharesEntry) {
+        savedMessages.onAppended(topic.topicId(), queueId, range.logIndex());
+        logBytes.add(topic.topicId(), range.logIndex(), range.sizeBytes());
+        return appender.append(topic, queueId, range, sharesEntry);
     }
 
     /** Makes the records of a Kafka transaction readable, or skipped, and notifies the listeners of its queues. */
@@ -972,7 +532,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .toList()) {
             topics.topicIncludingDeleted(queue.topicId()).ifPresent(topic -> {
                 long end = nextOffset(topic, queue.queueId());
-                markDirty(offsetsOf(topic), queue.topicId(), queue.queueId());
+                appender.markDirty(offsets.of(topic), queue.topicId(), queue.queueId());
                 if (aborted) {
                     transactions.markAborted(beginIndex, queue, end, logIndex);
                 }
@@ -981,26 +541,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     void finishLogEntry(int topicId, long logIndex) {
-        buffer.finishLogEntry(topicId, logIndex);
-    }
-
-    private long assignOffsets(TopicView topic, int queueId, int count) {
-        TopicOffsets cache = offsetsOf(topic);
-        long base = nextOffset(topic, queueId);
-        markDirty(cache, topic.topicId(), queueId);
-        cache.nextOffsets[queueId] = Math.addExact(base, count);
-        appendedCount.add(count);
-        return base;
-    }
-
-    /** Counts a range that has just got its offsets, and returns the total size of the queue's earlier ranges. */
-    private long getAndAddQueueBytes(TopicView topic, int queueId, long logIndex, int sizeBytes) {
-        TopicOffsets cache = offsetsOf(topic);
-        long before = cache.nextCumulativeBytes[queueId];
-        cache.nextCumulativeBytes[queueId] = before + sizeBytes;
-        cache.appendedBytes.setRelease(cache.appendedBytes.getPlain() + sizeBytes);
-        logBytes.add(topic.topicId(), logIndex, sizeBytes);
-        return before;
+        appender.buffer().finishLogEntry(topicId, logIndex);
     }
 
     /**
@@ -1015,32 +556,22 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns the offset that the next message appended to the queue will get. */
     @Override
     public long nextOffset(TopicView topic, int queueId) {
-        TopicOffsets cache = offsetsOf(topic);
-        if (cache.nextOffsets[queueId] == UNKNOWN) {
-            cache.nextOffsets[queueId] = maxOffset(topic.topicId(), queueId);
-            cache.nextCumulativeBytes[queueId] = cumulativeQueueBytes(topic.topicId(), queueId);
-        }
-        return cache.nextOffsets[queueId];
+        return appender.nextOffset(topic, queueId);
     }
 
     @Override
     public void reload(StateStore source) {
-        pendingWrites.clear();
-        dirtyQueueCount = 0;
         trimPointChanged = false;
         cleaner.restart();
         transactions.reload();
         logBytes.reload(source);
         savedMessages.reload();
         startOffsets.reload(source);
-        expiryFloors = new ExpiryFloors(source);
-        expiringTopics = new ExpiringTopics(source);
-        buffer = loadWriteBuffer(source, topics, bufferLimits, pendingWrites);
-        reader = new QueueIndexReader(store, buffer, movedRows);
-        TrimPoint stored = loadTrimPoint(source, trim.generation + 1);
-        synchronized (this) {
-            offsetsByTopicId = new @Nullable TopicOffsets[16];
-        }
+        derivedMinOffsets.reload(source);
+        appender.reload(source);
+        reader = new QueueIndexReader(store, appender.buffer(), movedRows);
+        TrimPoint stored = TrimPoint.load(source, trim.generation() + 1);
+        offsets.clear();
         trim = stored;
         appliedTrim = stored;
     }
@@ -1058,7 +589,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             save.queues().stream()
                     .filter(part -> topics.topicIncludingDeleted(part.topicId()).isPresent())
                     .forEach(part -> countUnindexedEntry(part.topicId(), entry.index(), part.sizeBytes()));
-            return savedMessages.save(save, appliedTrim.logIndex, this::nextOffsetOf);
+            return savedMessages.save(save, appliedTrim.logIndex(), this::nextOffsetOf);
         }
         if (kind != Command.Kind.TRIM_LOG) {
             if (kind == Command.Kind.DELETE_BEFORE) {
@@ -1067,7 +598,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 savedMessages.release(ReleaseSavedMessages.decode(payload));
             }
             // Minimum offsets may have risen. A new generation makes readers compute them again.
-            appliedTrim = new TrimPoint(appliedTrim.logIndex, appliedTrim.timeMillis, appliedTrim.generation + 1);
+            appliedTrim = new TrimPoint(appliedTrim.logIndex(), appliedTrim.timeMillis(), appliedTrim.generation() + 1);
             trimPointChanged = true;
             return NO_RESULT;
         }
@@ -1076,13 +607,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // are never deleted.
         long requested = Math.min(command.upToIndex(), entry.index());
         long wanted = movedIndex() == 0 ? savedMessages.maxTrimIndex(requested) : Math.min(requested, movedIndex());
-        long upTo = trimIndexLimiter.applyAsLong(appliedTrim.logIndex, wanted);
-        trimListener.onTrimmed(appliedTrim.logIndex, upTo, entryTimeMillis);
+        long upTo = trimIndexLimiter.applyAsLong(appliedTrim.logIndex(), wanted);
+        trimListener.onTrimmed(appliedTrim.logIndex(), upTo, entryTimeMillis);
         logBytes.trim(upTo);
         // The entry time can be later than the time for which the leader has dead-lettered the unacknowledged messages.
         long expiryMillis = expiryClockAfterTrim(
                 appliedTrim, exactExpiryEnabled.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
-        appliedTrim = new TrimPoint(Math.max(appliedTrim.logIndex, upTo), expiryMillis, appliedTrim.generation + 1);
+        appliedTrim = new TrimPoint(Math.max(appliedTrim.logIndex(), upTo), expiryMillis, appliedTrim.generation() + 1);
         trimPointChanged = true;
         return NO_RESULT;
     }
@@ -1095,7 +626,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private void recordExpiryFloor(TopicView topic) {
         if (exactExpiryEnabled.getAsBoolean() && movedIndex() == 0) {
-            expiryFloors.recordLastTrim(topic, appliedTrim.timeMillis);
+            derivedMinOffsets.expiryFloors().recordLastTrim(topic, appliedTrim.timeMillis());
         }
     }
 
@@ -1120,56 +651,32 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         startOffsets.onTopicDeleted(topicId);
         history.onTopicDeleted(topicId);
         transactions.onTopicDeleted(topicId);
-        expiryFloors.onTopicDeleted(topicId);
-        expiringTopics.remove(topicId);
-        dropOffsets(topicId);
-        buffer.onTopicDeleted(topicId);
-        pendingWrites.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
+        derivedMinOffsets.expiryFloors().onTopicDeleted(topicId);
+        offsets.onTopicDeleted(topicId);
+        appender.onTopicDeleted(topicId);
     }
 
     @Override
     public void writeChanges(StateStore.Batch batch) {
-        pendingWrites.drainTo(batch);
+        appender.writeTo(batch);
         savedMessages.writeChanges(batch);
         startOffsets.writeTo(batch);
         transactions.writeTo(batch);
         if (trimPointChanged) {
-            batch.put(
-                    Family.META,
-                    TRIM_POINT_KEY,
-                    ByteBuffer.allocate(16)
-                            .putLong(appliedTrim.logIndex)
-                            .putLong(appliedTrim.timeMillis)
-                            .array());
+            appliedTrim.writeTo(batch);
         }
         logBytes.writeTo(batch);
-        expiryFloors.writeTo(batch);
-        expiringTopics.writeTo(batch);
-        cleaner.run(store, batch, dirtyQueueCount / 2);
+        derivedMinOffsets.expiryFloors().writeTo(batch);
+        cleaner.run(store, batch, appender.changedQueueCount());
     }
 
     @Override
     public void publishChanges() {
         savedMessages.visible(); // Readers must see that messages are saved before they see the trim of their entries.
-        buffer.publishToReaders(); // Readers must see the new index rows before the end offsets that refer to them.
+        // Readers must see the new index rows before the end offsets that refer to them.
+        appender.buffer().publishToReaders();
         transactions.publishChanges();
-        for (int i = 0; i < dirtyQueueCount; i += 2) {
-            int topicId = dirtyQueues[i];
-            int queueId = dirtyQueues[i + 1];
-            TopicOffsets cache = offsetsByTopicId[topicId];
-            if (cache == null) {
-                continue; // A later log entry in the batch being applied has deleted this topic.
-            }
-            cache.dirty[queueId] = false;
-            long end = cache.nextOffsets[queueId];
-            cache.visibleCumulativeBytes.setRelease(queueId, cache.nextCumulativeBytes[queueId]);
-            cache.visibleEndOffsets.set(queueId, end);
-            long stable = stableOffsetBelow(topicId, queueId, end);
-            for (QueueAppendListener listener : listeners) {
-                listener.onAppended(topicId, queueId, stable);
-            }
-        }
-        dirtyQueueCount = 0;
+        appender.publishEndOffsets(endOffsetListener);
         if (trimPointChanged) {
             // Show readers the queues' new end offsets first, and only then the boundary up to which retention has
             // deleted messages. Retention may have deleted messages that were appended just now. A reader that saw the
@@ -1182,69 +689,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
     }
 
-    private void markDirty(TopicOffsets cache, int topicId, int queueId) {
-        if (cache.dirty[queueId]) {
-            return;
-        }
-        cache.dirty[queueId] = true;
-        if (dirtyQueueCount == dirtyQueues.length) {
-            dirtyQueues = Arrays.copyOf(dirtyQueues, dirtyQueues.length * 2);
-        }
-        dirtyQueues[dirtyQueueCount++] = topicId;
-        dirtyQueues[dirtyQueueCount++] = queueId;
-    }
-
-    // The following code maintains the in-memory cache of each queue's first and end offsets.
-
-    /** Returns the cached offsets of the queue's topic, or null if the queue does not exist. */
-    private @Nullable TopicOffsets offsets(int topicId, int queueId) {
-        Optional<TopicView> topic = topics.topicIncludingDeleted(topicId);
-        if (topic.isEmpty() || !topic.get().hasQueue(queueId)) {
-            return null;
-        }
-        return offsetsOf(topic.get());
-    }
-
-    private TopicOffsets offsetsOf(TopicView topic) {
-        @Nullable TopicOffsets[] cache = offsetsByTopicId;
-        TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;
-        return known == null ? newOffsets(topic) : known;
-    }
-
-    /** Synchronized because readers also call it, for topics that the applier has not touched since startup. */
-    private synchronized TopicOffsets newOffsets(TopicView topic) {
-        @Nullable TopicOffsets[] cache = offsetsByTopicId;
-        if (topic.topicId() >= cache.length) {
-            cache = Arrays.copyOf(cache, Math.max(topic.topicId() + 1, cache.length * 2));
-        }
-        TopicOffsets known = cache[topic.topicId()];
-        if (known == null) {
-            // The queues of a new topic are empty, so do not look up their end offsets in the store. That lookup could
-            // be slow: it would scan all RocksDB tombstones of a deleted topic whose keys sort just before the new
-            // topic's.
-            known = new TopicOffsets(topic.queueCount(), topics.wasCreatedSinceLoad(topic) ? 0 : UNKNOWN);
-            cache[topic.topicId()] = known;
-        }
-        offsetsByTopicId = cache;
-        return known;
-    }
-
-    /** Enlarges the offset cache. Readers may keep using the old one, whose values are all in the store too. */
-    private synchronized void onQueuesAdded(TopicView topic) {
-        @Nullable TopicOffsets[] cache = offsetsByTopicId;
-        TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;
-        if (known == null) {
-            newOffsets(topic);
-        } else {
-            cache[topic.topicId()] = known.resizedCopy(topic.queueCount());
-            offsetsByTopicId = cache;
-        }
-    }
-
-    private synchronized void dropOffsets(int topicId) {
-        @Nullable TopicOffsets[] cache = offsetsByTopicId;
-        if (topicId < cache.length) {
-            cache[topicId] = null;
+    private void notifyListeners(int topicId, int queueId, long end) {
+        long stable = stableOffsetBelow(topicId, queueId, end);
+        for (QueueAppendListener listener : listeners) {
+            listener.onAppended(topicId, queueId, stable);
         }
     }
 

@@ -47,6 +47,7 @@ public final class RecordBatchApplier implements CommandApplier {
     private final FeatureLevel features;
     private final StoredMessageCounters counters;
     private final TransactionAdmission transactions;
+    private final NewRange newRange = new NewRange();
     private IdempotentProducerTable producers;
 
     public RecordBatchApplier(
@@ -95,19 +96,22 @@ public final class RecordBatchApplier implements CommandApplier {
             RecordBatchOutcome outcome = admit(topic, nameHash, part, entry.index(), entryTimeMillis);
             if (outcome.status() == Status.STORED) {
                 counters.add(batch.count(), part.sizeBytes());
-                queues.appendRecordBatch(
-                        topic,
-                        part.queueId(),
+                long transaction = batch.isTransactional()
+                        ? transactions.add(batch, topic.topicId(), part.queueId(), outcome.baseOffset())
+                        : ConsecutiveMessageRange.NO_TRANSACTION;
+                newRange.set(
                         entry.index(),
                         firstOrdinal,
                         batch.count(),
                         entryTimeMillis,
-                        batch.maxTimestampMillis(),
-                        batch.isTransactional()
-                                ? transactions.add(batch, topic.topicId(), part.queueId(), outcome.baseOffset())
-                                : ConsecutiveMessageRange.NO_TRANSACTION,
+                        TagHashes.NONE,
+                        TagHashes.NONE,
                         ttls,
-                        sizeBytes,
+                        sizeBytes);
+                queues.append(
+                        topic,
+                        part.queueId(),
+                        newRange.setRecordBatch(batch.maxTimestampMillis(), transaction),
                         sharesEntry);
             } else {
                 queues.countUnindexedEntry(topic.topicId(), entry.index(), sizeBytes);

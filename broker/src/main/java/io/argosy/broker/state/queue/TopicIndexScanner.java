@@ -20,14 +20,16 @@ public final class TopicIndexScanner {
 
     private final QueueIndex index;
     private final QueueIndexReader reader;
+    private final QueueOffsetCache offsets;
     private final int topicId;
 
     private final Map<Integer, List<QueueIndexRow>> rowsByQueue = new HashMap<>();
     private int scannedEndQueueId;
 
-    TopicIndexScanner(QueueIndex index, QueueIndexReader reader, int topicId) {
+    TopicIndexScanner(QueueIndex index, QueueIndexReader reader, QueueOffsetCache offsets, int topicId) {
         this.index = index;
         this.reader = reader;
+        this.offsets = offsets;
         this.topicId = topicId;
     }
 
@@ -44,7 +46,7 @@ public final class TopicIndexScanner {
             }
             Optional<MessagePosition> first = row.firstMatching(from, end, passes);
             if (first.isPresent()) {
-                index.cacheFirstMessage(topicId, queueId, first.get());
+                offsets.cacheFirstMessage(topicId, queueId, first.get());
                 return first.get().offset();
             }
             from = Math.max(from, row.lastRangeBelow(Long.MAX_VALUE).endOffset());

@@ -171,9 +171,9 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.EXPIRED,
                         "messages do not expire after a restore",
-                        "state/queue/QueueIndex.java",
-                        "expiringTopics = new ExpiringTopics(source);",
-                        "",
+                        "state/queue/QueueAppender.java",
+                        "expiringTopics = new ExpiringTopics(store);",
+                        "if (expiringTopics == null) expiringTopics = new ExpiringTopics(store);",
                         179_229),
                 new Fault(
                         Rule.EXPIRED,
