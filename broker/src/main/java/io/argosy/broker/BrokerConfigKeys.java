@@ -211,6 +211,10 @@ final class BrokerConfigKeys {
             "When a send is acknowledged: after a majority has it on disk (fsync) or in memory (async)."
                     + " With async, the latest messages are lost if a majority fails at once. This key applies only"
                     + " at bootstrap; use `argosy raft flush` to change the mode later");
+
+    /** Twice the header of a segment. A smaller one would hold a single append. */
+    static final long SEGMENT_BYTES_MIN = 16 * KIB;
+
     static final ConfigKey<Long> SEGMENT_SIZE = ConfigKey.of(
             "raft.segmentSize",
             ConfigValueType.bytes(MIB, 2 * GIB - MIB),
@@ -221,7 +225,7 @@ final class BrokerConfigKeys {
             "raft.maxBytes",
             ConfigValueType.bytes(0, 1024 * TIB),
             DEFAULT_STORAGE_CONFIG.maxBytes(),
-            "Maximum size of the log and the history files together; below 8MiB, sends can stall."
+            "Maximum size of the log and the history files together."
                     + " If the retained messages exceed 70% of it, the largest topics lose their oldest messages;"
                     + " see docs/concepts/retention.md. 0 means the current size"
                     + " plus 90% of the free disk space, recalculated at least every 5 seconds");
@@ -483,8 +487,11 @@ final class BrokerConfigKeys {
                 new RaftConfig.ScrubConfig(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
     }
 
-    /** Caps the segment size at 1/32 of the storage limit, because only whole segments can be freed. */
+    /**
+     * Caps the segment size at 1/32 of the storage limit. The newest segment is never freed, and only sends fill it. If it is large
+     * enough to keep the storage full, they never resume.
+     */
     static long segmentBytes(long wanted, long logBytesMax) {
-        return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 32));
+        return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(SEGMENT_BYTES_MIN, logBytesMax / 32));
     }
 }

@@ -38,7 +38,7 @@ final class BrokerDataDirectory {
     private static final Logger log = LoggerFactory.getLogger(BrokerDataDirectory.class);
 
     /** Eight log segments of the smallest size. */
-    private static final long LIMIT_BYTES_MIN = 8 << 20;
+    private static final long LIMIT_BYTES_MIN = 8 * BrokerConfigKeys.SEGMENT_BYTES_MIN;
 
     final Disk disk;
     final DiskReplicaStore store;
@@ -143,7 +143,7 @@ final class BrokerDataDirectory {
     private static void warnOfSmallLimit(long limitBytes) {
         if (limitBytes > 0 && limitBytes < LIMIT_BYTES_MIN) {
             log.warn(
-                    "raft.maxBytes is below 8MiB. The newest log segment is never freed, so it can keep the storage full and stop all sends maxBytes={}",
+                    "raft.maxBytes is below 128KiB. The newest log segment is never freed, so it can keep the storage full and stop all sends maxBytes={}",
                     limitBytes);
         }
     }

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.wire.protocol.TopicRetention;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
@@ -26,10 +28,28 @@ final class ReloadTest {
     private int sentCount;
 
     @Test
+    void sendsPassThroughALimitOfOneMebibyteSeveralTimes(@TempDir Path directory) throws Exception {
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
+            ManagedChannel port = server.channel(server.broker.clientAddress());
+            await().ignoreExceptions().until(() -> send(port) == Code.OK);
+
+            for (int i = 0; i < 30; i++) {
+                await().pollDelay(Duration.ZERO).until(() -> send(port) == Code.OK);
+            }
+        }
+    }
+
+    @Test
     void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = server.channel(server.broker.clientAddress());
             await().ignoreExceptions().until(() -> send(port) == Code.OK);
+            assertOk(server.adminChannel()
+                    .alterTopic(AlterTopicRequest.newBuilder()
+                            .setName(ClientRequests.TOPIC.getName())
+                            .setRetentionMillis(TopicRetention.FOREVER.toMillis())
+                            .build())
+                    .getStatus());
             await().pollInterval(Duration.ofMillis(1)).until(() -> send(port) != Code.OK);
             assertThat(describeChangedKeys(reload(server, false))).isEmpty();
 
@@ -42,7 +62,9 @@ final class ReloadTest {
             server.writeConfig("raft.maxBytes: 64MiB", "topic.queues: 4");
             assertThat(describeChangedKeys(reload(server, false)))
                     .containsExactly("raft.maxBytes 1MiB 64MiB", "topic.queues 8 4 restart");
-            await().until(() -> send(port) == Code.OK);
+            for (int i = 0; i < 3; i++) {
+                await().until(() -> send(port) == Code.OK);
+            }
 
             server.writeConfig("raft.maxBytes: 1MiB");
             assertThat(reload(server, false).getWouldDelete()).contains("the oldest messages would be deleted");
