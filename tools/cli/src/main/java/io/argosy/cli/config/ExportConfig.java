@@ -8,12 +8,14 @@ import io.argosy.admin.format.CompactionOption;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.DescribeCurrentUser;
+import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.QueryResult;
 import io.argosy.cli.config.ConfigSchema.NamespaceEntry;
 import io.argosy.cli.config.ConfigSchema.UserEntry;
 import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
+import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
 import java.util.Comparator;
@@ -105,6 +107,11 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
                         .equals(SettingDefaults.COMPACTION)) {
                     EnumSet.complementOf(EnumSet.of(CompactionOption.CLEANUP_POLICY))
                             .forEach(unused -> values.remove(unused.key()));
+                }
+                // The default has no effect on such a topic, and exporting "refuse" would change the setting.
+                if (ListTopics.keepsAllWhenFull(topic.settings())
+                        && topic.settings().getWhenFull() != WhenFull.WHEN_FULL_REFUSE) {
+                    values.remove("when-full");
                 }
                 if (cluster.brokerGroups().size() == 1) {
                     // The cluster has only one broker group, so leave its name out of the exported topic. The file can

@@ -63,6 +63,27 @@ final class CompactionOptionsTest extends ClusterPerClass {
     }
 
     @Test
+    void compactionOptionOfATopicThatIsNotCompactedGetsANote() {
+        runOk("topic create plain --min-compaction-lag 1h").assertErrContains("compaction options do not apply");
+        runOk("topic alter plain --max-compaction-lag 2h").assertErrContains("compaction options do not apply");
+        assertThat(runOk("topic alter plain --cleanup-policy compact --min-compaction-lag 0s")
+                        .err())
+                .doesNotContain("compaction options do not apply");
+    }
+
+    @Test
+    void jsonAndExportDoNotSayThatFullStorageDeletesFromACompactedTopic() throws IOException {
+        runOk("topic create kept --cleanup-policy compact");
+
+        assertThat(describe("kept").get("whenFull").asText()).isEqualTo("refuse");
+        assertThat(describe("kept").get("whenFullSetting").asText()).isEqualTo("delete-oldest");
+        assertThat(runOk("export -o json").json().findValue("kept").fieldNames())
+                .toIterable()
+                .contains("cleanup-policy")
+                .doesNotContain("when-full");
+    }
+
+    @Test
     void policyThatDeletesMessagesWaitsAndNamesTheCommandThatUndoesIt() throws IOException {
         runOk("topic create stock");
         runOk("topic alter stock --cleanup-policy compact")

@@ -4,6 +4,7 @@ import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CleanupPolicy;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
@@ -27,9 +28,23 @@ final class CompactionNotes {
                 : List.of();
     }
 
+    /** Returns a note if the command has set a compaction option of a topic that is not compacted. */
+    static List<String> unusedCompaction(TopicInfo topic, CompactionSettings given) {
+        boolean setsOption = given.hasDeleteRetentionMillis()
+                || given.hasMinLagMillis()
+                || given.hasMaxLagMillis()
+                || given.hasMinDirtyRatio();
+        return setsOption && !TopicPlacementPolicy.isCompacted(topic.getCompaction())
+                ? List.of(
+                        "note: the compaction options do not apply to topic " + topic.getName()
+                                + " while its cleanup policy is delete. To apply them, use --cleanup-policy compact or compact,delete")
+                : List.of();
+    }
+
     static List<String> afterChange(AlterTopicRequest change, TopicInfo topic) {
         List<String> notes = new ArrayList<>(
                 unusedRetention(topic, change.getRetentionMillis() != 0 || change.getRetentionBytes() != 0));
+        notes.addAll(unusedCompaction(topic, change.getCompaction()));
         String name = topic.getName();
         if (TopicPlacementPolicy.isCompacted(change.getCompaction())) {
             boolean waits = topic.getCompactsFromMillis() != 0;
@@ -42,8 +57,9 @@ final class CompactionNotes {
         }
         if (change.hasCompaction() && topic.getDeletesFromMillis() != 0) {
             notes.add("note: from " + DeletedResource.toInstant(topic.getDeletesFromMillis())
-                    + " on, the retention and the size limit of topic " + name + " delete its old messages, even the"
-                    + " newest message of a key" + undoAdvice("compact", name));
+                    + " on, the retention and the size limit of topic " + name
+                    + (TopicPlacementPolicy.isCompacted(topic.getCompaction()) ? "" : ", or a lack of space,")
+                    + " delete its old messages, even the newest message of a key" + undoAdvice("compact", name));
         }
         if (change.getQueueCount() != 0 && TopicPlacementPolicy.isCompacted(topic.getCompaction())) {
             notes.add("warning: topic " + name + " is compacted, and added queues move keys to other queues. The last"

@@ -89,6 +89,7 @@ public record CreateTopic(
         }
         List<String> notes = new ArrayList<>(SmallReserveWarning.warningsFor(name, reserveBytes));
         notes.addAll(CompactionNotes.unusedRetention(topic.newestSettings(), retention != null || retentionBytes != 0));
+        notes.addAll(CompactionNotes.unusedCompaction(topic.newestSettings(), compaction));
         List<Group> all = fanOut.hasGroupSelection() ? BrokerGroupChooser.availableGroups(admin.groups()) : candidates;
         notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, fanOut.availableGroups(all), List.of(name)));
         return ChangeResult.of(topic, notes);

@@ -94,10 +94,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
 
         /** Returns what a full storage does to the topic, which the retention and the cleanup policy also decide. */
         String whenFullEffect() {
-            return TopicPlacementPolicy.isCompacted(compaction())
-                            || topic.settings().getRetentionMillis() == TopicRetention.FOREVER.toMillis()
-                    ? "refuse"
-                    : whenFullPolicy();
+            return keepsAllWhenFull(topic.settings()) ? "refuse" : whenFullPolicy();
         }
 
         /** Returns a time or a size from the settings, or empty if it is 0. */
@@ -165,7 +162,8 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     row -> Optional.of(row.compaction().getMaxLagMillis())
                             .filter(millis -> millis != SettingDefaults.COMPACTION_LAG_UNLIMITED))
             .json("minDirtyRatio", row -> row.compaction().getMinDirtyRatio())
-            .json("whenFull", Row::whenFullPolicy)
+            .json("whenFull", Row::whenFullEffect)
+            .json("whenFullSetting", Row::whenFullPolicy)
             .column("WHEN FULL", Row::whenFullEffect, ColumnLayout.PLAIN.withHideOrder(1))
             .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
             .column(
@@ -246,5 +244,11 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             summed.add(new Row(row.topic, row.brokerGroup, sum));
         }
         return summed;
+    }
+
+    /** Returns whether a topic rejects sends when the storage is full, even without {@code --when-full refuse}. */
+    public static boolean keepsAllWhenFull(TopicInfo topic) {
+        return TopicPlacementPolicy.isCompacted(topic.getCompaction())
+                || topic.getRetentionMillis() == TopicRetention.FOREVER.toMillis();
     }
 }

@@ -167,7 +167,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       }))],
     }),
     figures([
-      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), topicRetentionText(t), t.whenFull === 'refuse' || t.retentionMillis < 0 || isCompacted(t) ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), topicRetentionText(t), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
       isCompacted(t) && [L('Cleanup policy', '清理策略'), t.cleanupPolicy, t.cleanupPolicyFrom ? L('from ', '生效时间：') + clock(Date.parse(t.cleanupPolicyFrom)) : L('not compacted yet: ', '尚未压实：') + size(t.dirtyBytes)],
       sizeLimit && [L('Size limit', '大小上限'), sizeLimit, L('for each queue', '每个队列')],
       [L('Ordering', '顺序'), ...ordering(t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
