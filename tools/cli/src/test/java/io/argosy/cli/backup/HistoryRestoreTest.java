@@ -107,6 +107,28 @@ class HistoryRestoreTest {
     }
 
     @Test
+    void restoresACompactedTopicWithItsGaps() throws Exception {
+        List<String> survivors = List.of("0/1  b1", "0/4  a3", "0/5  c2");
+        try (Site primary = withTopics(Site.withOneReplica(root, "primary"))) {
+            primary.runOk("topic create table --queues 1 --cleanup-policy compact --max-compaction-lag 1ms");
+            for (String value : List.of("a1", "b1", "a2", "c1", "a3", "c2")) {
+                primary.runOk("produce table --key " + value.charAt(0) + " -m " + value);
+            }
+            await().untilAsserted(() -> assertThat(
+                            primary.runOk("consume table --until-end").lines())
+                    .isEqualTo(survivors));
+            moveWholeLog(primary);
+        }
+
+        try (Site restored = Site.withOneReplica(root, "restored")) {
+            restored.restoreAll(Optional.empty()).awaitRestores("following");
+            restored.promote("--copy");
+
+            assertThat(restored.runOk("consume table --until-end").lines()).isEqualTo(survivors);
+        }
+    }
+
+    @Test
     void standbyFollowsAMoveAndIsPromotedWithoutTheStore() throws Exception {
         try (Site primary = withTopics(Site.withOneReplica(root, "primary"));
                 Site standby = Site.withOneReplica(root, "standby")) {
