@@ -125,7 +125,7 @@ final class KafkaTopicSettingsTest {
             compact        | APPEND   | compact        | compact        | false
             compact        | SET      | delete         | delete         | true
             compact,delete | SUBTRACT | delete         | compact        | false
-            compact,delete | SUBTRACT | compact        | delete         | false
+            compact,delete | SUBTRACT | compact        | delete         | true
             """)
     void addedPolicyIsDescribedAtOnceButWaitsToDelete(
             String before, OpType operation, String operand, String after, boolean waits) throws Exception {

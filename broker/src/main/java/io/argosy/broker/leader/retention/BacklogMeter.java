@@ -13,19 +13,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the backlog of one topic. It remembers the positions that it has read from the queue index, so that a queue costs a read
- * only if its first unread message has changed. The lock guards these positions; callers are request threads, which may block.
+ * only if its first or its first unread message has changed. The lock guards these positions.
  */
 final class BacklogMeter {
 
     private final QueueIndex queues;
     private final int topicId;
+    private final boolean opensFiles;
 
-    /** By queue ID, the first unread message at the last measurement. */
+    // By queue ID, the positions at the last measurement.
+    private @Nullable MessagePosition[] firstRetained = {};
     private @Nullable MessagePosition[] firstUnread = {};
 
-    BacklogMeter(QueueIndex queues, int topicId) {
+    /** @param opensFiles whether positions in history files are read. If not, they are estimated from the extents */
+    BacklogMeter(QueueIndex queues, int topicId, boolean opensFiles) {
         this.queues = queues;
         this.topicId = topicId;
+        this.opensFiles = opensFiles;
     }
 
     /**
@@ -35,6 +39,7 @@ final class BacklogMeter {
      */
     synchronized TopicBacklog measure(TopicView topic, SlowestOffsets slowest, boolean sizesOn) {
         if (firstUnread.length < topic.queueCount()) {
+            firstRetained = Arrays.copyOf(firstRetained, topic.queueCount());
             firstUnread = Arrays.copyOf(firstUnread, topic.queueCount());
         }
         Map<Integer, Long> offsets = new HashMap<>();
@@ -46,12 +51,11 @@ final class BacklogMeter {
         long unreadBytes = 0;
         boolean sizesKnown = sizesOn;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            MessagePosition first =
-                    queues.firstMessageAtOrAfter(topicId, queueId, 0).orElse(null);
+            MessagePosition first = find(firstRetained, queueId, queues.minOffset(topicId, queueId));
             if (first == null) {
                 continue;
             }
-            MessagePosition unread = findFirstUnread(queueId, Math.max(first.offset(), slowest.offset(queueId)));
+            MessagePosition unread = find(firstUnread, queueId, Math.max(first.offset(), slowest.offset(queueId)));
             // The end is 0 if the topic was deleted permanently in the meantime.
             long endBytes = queues.cumulativeQueueBytes(topicId, queueId);
             retainedBytes += Math.max(0, endBytes - first.queueBytesBefore());
@@ -99,12 +103,14 @@ final class BacklogMeter {
     }
 
     /** Returns the first retained message at or after the offset; null if there is none. */
-    private @Nullable MessagePosition findFirstUnread(int queueId, long offset) {
-        MessagePosition known = firstUnread[queueId];
+    private @Nullable MessagePosition find(@Nullable MessagePosition[] cache, int queueId, long offset) {
+        MessagePosition known = cache[queueId];
         if (known == null || known.offset() != offset) {
-            firstUnread[queueId] =
-                    queues.firstMessageAtOrAfter(topicId, queueId, offset).orElse(null);
+            Optional<MessagePosition> found = opensFiles
+                    ? queues.firstMessageAtOrAfter(topicId, queueId, offset)
+                    : queues.estimateFirstMessageAtOrAfter(topicId, queueId, offset);
+            cache[queueId] = found.orElse(null);
         }
-        return firstUnread[queueId];
+        return cache[queueId];
     }
 }

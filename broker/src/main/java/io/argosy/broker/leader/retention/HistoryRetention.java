@@ -129,7 +129,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     }
                     return steps.awaitOutcome((Consumer<Outcome<Object>> listener) -> new TopicTruncator(
                                     dependencies.proposer(), dependencies.clock())
-                            .deleteBefore(offsets, listener));
+                            .deleteBefore(offsets, /* isTruncation= */ false, listener));
                 })
                 .thenApply(done -> {
                     // A busy topic at its size limit always has more to delete, so only an unfinished cut continues.

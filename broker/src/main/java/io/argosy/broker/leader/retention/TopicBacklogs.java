@@ -57,6 +57,9 @@ public final class TopicBacklogs {
     private final LongSupplier nanoClock;
     private final Map<Integer, BacklogMeter> meters = new ConcurrentHashMap<>();
 
+    /** Separate, so that the applier thread never waits for the lock of a meter that reads a file. */
+    private final Map<Integer, BacklogMeter> estimatingMeters = new ConcurrentHashMap<>();
+
     private volatile Measurement lastMeasurement;
 
     /**
@@ -87,6 +90,16 @@ public final class TopicBacklogs {
     /** Measures one topic now. */
     public TopicBacklog backlogOf(TopicView topic) {
         return measure(topic, slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), isGroupExpired));
+    }
+
+    /** Like {@link #backlogOf}, but opens no history file. A size can be wrong by a part of one extent per queue. */
+    TopicBacklog estimateBacklogOf(TopicView topic) {
+        return estimatingMeters
+                .computeIfAbsent(topic.topicId(), topicId -> new BacklogMeter(queues, topicId, /* opensFiles= */ false))
+                .measure(
+                        withCurrentProtection(topic),
+                        slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), isGroupExpired),
+                        features.isOn(Feature.RESERVES));
     }
 
     /**
@@ -125,6 +138,7 @@ public final class TopicBacklogs {
                 .sorted(Comparator.comparing(TopicView::isDeleted).thenComparing(TopicView::name))
                 .forEach(topic -> byId.put(topic.topicId(), topic));
         meters.keySet().retainAll(byId.keySet());
+        estimatingMeters.keySet().retainAll(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
         byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic)));
         for (String group : groups.groups()) {
@@ -159,7 +173,8 @@ public final class TopicBacklogs {
     }
 
     private TopicBacklog measure(TopicView topic, SlowestOffsets slowest) {
-        return meters.computeIfAbsent(topic.topicId(), topicId -> new BacklogMeter(queues, topicId))
+        return meters.computeIfAbsent(
+                        topic.topicId(), topicId -> new BacklogMeter(queues, topicId, /* opensFiles= */ true))
                 .measure(withCurrentProtection(topic), slowest, features.isOn(Feature.RESERVES));
     }
 }

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>The applier thread measures a topic again as soon as the bytes appended since the last measurement could have filled
  * the limit. A topic therefore exceeds its limit only by the sends in flight, and a topic whose consumers keep up is
  * never rejected on the basis of an estimate. Every replica does this, and measures all such topics in each new term.
+ * The applier thread opens no history file, so it estimates the positions of moved messages until {@link #recheckBlockedTopics} reads them.
  */
 public final class TopicSpaceGate implements WriteGate {
 
@@ -159,12 +161,12 @@ public final class TopicSpaceGate implements WriteGate {
         long term = entries.get(entries.size() - 1).term();
         if (term != appliedTerm) {
             appliedTerm = term;
-            measureAllBacklogs();
+            measureAllBacklogs(this::estimateBacklog);
         } else if (!topicsWithNewMessages.isEmpty() && features.isOn(Feature.RESERVES)) {
             updateLimitsIfNeeded(entries);
             for (TopicView topic : topicsWithNewMessages) {
                 if (writeBlockOf(topic).isEmpty() && mayBeFull(topic)) {
-                    measureBacklog(topic);
+                    estimateBacklog(topic);
                 }
             }
         }
@@ -180,7 +182,7 @@ public final class TopicSpaceGate implements WriteGate {
         bytesSinceShareUpdate +=
                 entries.stream().mapToLong(LogEntry::frameBytes).sum();
         if (isNew || bytesSinceShareUpdate >= limits.get().poolBytes() / SHARE_UPDATES_PER_POOL) {
-            topicsGrownSinceShareUpdate.forEach(topicId -> topics.topic(topicId).ifPresent(this::measureBacklog));
+            topicsGrownSinceShareUpdate.forEach(topicId -> topics.topic(topicId).ifPresent(this::estimateBacklog));
             topicsGrownSinceShareUpdate.clear();
             bytesSinceShareUpdate = 0;
             updateLimits();
@@ -210,7 +212,7 @@ public final class TopicSpaceGate implements WriteGate {
      */
     public void recheckBlockedTopics() {
         if (leading.getAsBoolean() && ++checkCount % CHECKS_BETWEEN_FULL_TOPIC_SCANS == 0) {
-            measureAllBacklogs();
+            measureAllBacklogs(this::measureBacklog);
             logBlockedTopicChanges();
         } else {
             topicsAtLimit().forEach(full -> measureBacklog(full.topic()));
@@ -218,14 +220,14 @@ public final class TopicSpaceGate implements WriteGate {
         }
     }
 
-    private void measureAllBacklogs() {
+    private void measureAllBacklogs(Consumer<TopicView> measure) {
         Predicate<TopicView> isLimited =
                 topic -> TopicBacklog.hasUndeletableMessages(backlogs.withCurrentProtection(topic));
         measurements
                 .keySet()
                 .removeIf(topicId -> topics.topic(topicId).filter(isLimited).isEmpty());
         if (features.isOn(Feature.RESERVES)) {
-            topics.topicsMatching(isLimited).forEach(this::measureBacklog);
+            topics.topicsMatching(isLimited).forEach(measure);
         }
         updateLimits();
     }
@@ -233,6 +235,11 @@ public final class TopicSpaceGate implements WriteGate {
     private void measureBacklog(TopicView topic) {
         long appendedBytes = queues.appendedBytes(topic.topicId());
         measurements.put(topic.topicId(), new Measurement(backlogs.backlogOf(topic), appendedBytes));
+    }
+
+    private void estimateBacklog(TopicView topic) {
+        long appendedBytes = queues.appendedBytes(topic.topicId());
+        measurements.put(topic.topicId(), new Measurement(backlogs.estimateBacklogOf(topic), appendedBytes));
     }
 
     private void logBlockedTopicChanges() {

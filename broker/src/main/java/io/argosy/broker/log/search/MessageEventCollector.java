@@ -50,6 +50,9 @@ final class MessageEventCollector {
     private static final Set<EventType> TERMINAL_EVENTS =
             EnumSet.of(EventType.ACKNOWLEDGED, EventType.PASSED_OVER, EventType.DEAD_LETTER, EventType.EXPIRED);
 
+    private static final Set<EventType> ENQUEUE_EVENTS =
+            EnumSet.of(EventType.STORED, EventType.CAME_DUE, EventType.COMMITTED);
+
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
     /** A consumer group and one of the message's queue positions, which may include a dead-letter queue. */
@@ -282,6 +285,15 @@ final class MessageEventCollector {
     }
 
     private void add(MessageLogOccurrence occurrence, EventType type, long offset, long untilMillis) {
+        boolean isCompacted = offset == QueuePosition.NONE
+                && ENQUEUE_EVENTS.contains(type)
+                && messages.sources()
+                        .queues()
+                        .isCompacted(
+                                occurrence.topicId(),
+                                occurrence.queueId(),
+                                occurrence.logIndex(),
+                                occurrence.ordinalInEntry());
         events.add(new Event(
                 type,
                 occurrence.timestampMillis(),
@@ -293,7 +305,7 @@ final class MessageEventCollector {
                 "",
                 0,
                 untilMillis,
-                "",
+                isCompacted ? "COMPACTED" : "",
                 "",
                 false,
                 messages.index().commitTimeOf(occurrence.logIndex())));

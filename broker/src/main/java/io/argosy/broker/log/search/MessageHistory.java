@@ -81,6 +81,7 @@ public record MessageHistory(
      * @param group the consumer group, or empty if the event concerns none
      * @param client the ID of the client that received the message
      * @param dueOrVisibleAtMillis when the message is due or becomes visible again; 0 if not applicable
+     * @param reason why the message was dead-lettered, or {@code COMPACTED} if compaction has removed it since it was enqueued
      * @param failure the failure reason that the consumer reported, or empty
      * @param lastAttempt whether the failed attempt was the last one
      * @param committedMillis when the entry was committed, if this replica knows that to within a second

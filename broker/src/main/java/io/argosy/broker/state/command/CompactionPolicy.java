@@ -12,7 +12,7 @@ import java.util.StringJoiner;
  * "unchanged". In a topic, a default is empty.
  *
  * @param compactsFromMillis in a topic, the end of the grace period after compaction was turned on; otherwise 0
- * @param deletesFromMillis in a topic, the end of the grace period after the retention was made to apply again; otherwise 0
+ * @param deletesFromMillis in a topic, the end of the grace period after the retention was made to apply again, or compaction was turned off; otherwise 0
  */
 public record CompactionPolicy(
         Optional<CleanupPolicy> givenCleanup,
@@ -85,7 +85,9 @@ public record CompactionPolicy(
         boolean endsGrace = change.givenCleanup.isPresent() && graceUntilMillis == 0;
         // A retried command must not prolong a grace period.
         long compactsFrom = cleanup().compacts() ? compactsFromMillis : graceUntilMillis;
-        long deletesFrom = cleanup().deletes() ? deletesFromMillis : graceUntilMillis;
+        // Without compaction, a lack of space deletes messages too.
+        boolean deletesMore = !cleanup().deletes() || (cleanup().compacts() && !wanted.compacts());
+        long deletesFrom = deletesMore ? graceUntilMillis : deletesFromMillis;
         return new CompactionPolicy(
                 Optional.of(wanted).filter(CleanupPolicy::compacts),
                 merge(change.givenDeleteRetentionMillis, givenDeleteRetentionMillis, DELETE_RETENTION_MILLIS),

@@ -743,7 +743,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             }
             // A Kafka consumer group can subscribe without an offset. That does not make it start at 0.
             if (queue.progress.resumeOffset().isPresent() || !featureEnabled.test(Feature.KAFKA_PROTOCOL)) {
-                deletionCounts.onStartOffsetSet(queue.key, queue.progress.firstUnreadOffset());
+                deletionCounts.onStartOffsetSet(
+                        queue.key, queue.progress.firstUnreadOffset(), featureEnabled.test(Feature.HISTORY_FILES));
             }
         } else {
             deletionCounts.beforeProgressChange(queue.key, queue.progress, change);
@@ -796,6 +797,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         dirtyGroups.clear();
         dirtyQueues.clear();
         deletedTopics.clear();
+    }
+
+    /** Keeps the messages below a topic's new start offsets out of the deletion counts. Applier thread only. */
+    public synchronized void beforeTruncation(int topicId, Map<Integer, Long> offsetsByQueue) {
+        deletionCounts.skipTruncatedOfTopic(topicId, offsetsByQueue);
+        stored().forEach(group -> {
+            Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
+            if (queues != null) {
+                offsetsByQueue.forEach((queueId, offset) -> deletionCounts.skipTruncated(
+                        new StoredQueue(group.stored.groupId(), topicId, queueId),
+                        Optional.ofNullable(queues.get(queueId)).map(queue -> queue.progress),
+                        offset));
+            }
+        });
     }
 
     /** Removes all progress in a permanently deleted topic, whose ID is never reused. Applier thread only. */

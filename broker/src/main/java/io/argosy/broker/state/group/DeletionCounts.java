@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
  *
  * <p>A trim does not touch the counts. A count is a stored number for the offsets below a stored offset, plus the unread
  * messages between that offset and the queue's minimum offset. The second part is added to the first just before a change
- * of the progress would alter it.
+ * of the progress would alter it. A truncation is no loss: it moves the stored offset past its messages.
  *
  * <p>From feature level 17 on, a count is stored in {@link Family#META} under {@code deleted-unread}, group id (4 bytes,
  * 0 for the topic), topic id (4) and queue id (4). The value is the offset (8) and the number (8). Below that level, the
@@ -158,12 +159,33 @@ public final class DeletionCounts {
         }
     }
 
-    /** Records the offset at which a consumer group starts a queue. */
-    void onStartOffsetSet(StoredQueue queue, long startOffset) {
-        if (startOffset <= get(queue).countedUpToOffset) {
-            put(queue, Count.NONE); // The progress now covers everything that must be counted.
-        } else {
+    /**
+     * Records the offset at which a consumer group starts a queue.
+     *
+     * @param allowsTruncation whether the feature level does, so that the count may hold losses from before one
+     */
+    void onStartOffsetSet(StoredQueue queue, long startOffset, boolean allowsTruncation) {
+        Count count = get(queue);
+        if (startOffset > count.countedUpToOffset) {
             countUpToMinOffset(queue, EMPTY_PROGRESS);
+        } else if (count.messages == 0 || !allowsTruncation) {
+            put(queue, Count.NONE); // The progress now covers everything that must be counted.
+        }
+    }
+
+    /** Counts the messages that are already deleted, and excludes the others below the offset. */
+    void skipTruncated(StoredQueue queue, Optional<QueueProgress> progress, long offset) {
+        long minOffset = minOffset(queue);
+        if (offset > Math.max(minOffset, get(queue).countedUpToOffset)) {
+            put(queue, new Count(offset, deletedUnreadCount(queue, progress.orElse(EMPTY_PROGRESS), minOffset)));
+        }
+    }
+
+    /** Like {@link #skipTruncated}, for the topic's own count. */
+    void skipTruncatedOfTopic(int topicId, Map<Integer, Long> offsetsByQueue) {
+        if (!hasConsumerGroup(topicId)) {
+            offsetsByQueue.forEach((queueId, offset) ->
+                    skipTruncated(new StoredQueue(NO_GROUP, topicId, queueId), Optional.empty(), offset));
         }
     }
 

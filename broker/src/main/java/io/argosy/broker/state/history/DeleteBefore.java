@@ -6,14 +6,23 @@ import io.argosy.broker.state.command.CommandCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The command that raises the start offsets of queues, at most to their end offsets. It never lowers one. */
-public record DeleteBefore(long timestampMillis, List<StartOffset> offsets) implements Command {
+/**
+ * The command that raises the start offsets of queues, at most to their end offsets. It never lowers one.
+ *
+ * @param isTruncation whether a user asked for it, so that the messages do not count as deleted unread
+ */
+public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, boolean isTruncation) implements Command {
 
     /** Bounds the time that applying a command takes. */
     public static final int OFFSETS_MAX = 16_384;
 
     /** The offset of the first message that a queue keeps. */
     public record StartOffset(int topicId, int queueId, long offset) {}
+
+    /** Creates a deletion by retention. */
+    public DeleteBefore(long timestampMillis, List<StartOffset> offsets) {
+        this(timestampMillis, offsets, false);
+    }
 
     @Override
     public Kind kind() {
@@ -22,9 +31,10 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets) impl
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size()).putInt(offsets.size());
+        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (isTruncation ? 1 : 0))
+                .putInt(offsets.size());
         offsets.forEach(start -> out.putInt(start.topicId).putInt(start.queueId).putLong(start.offset));
-        return out.flip();
+        return (isTruncation ? out.put((byte) 1) : out).flip();
     }
 
     public static DeleteBefore decode(ByteBuffer payload) {
@@ -33,6 +43,7 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets) impl
                 Kind.DELETE_BEFORE,
                 (millis, in) -> new DeleteBefore(
                         millis,
-                        CommandCodec.getList(in, () -> new StartOffset(in.getInt(), in.getInt(), in.getLong()))));
+                        CommandCodec.getList(in, () -> new StartOffset(in.getInt(), in.getInt(), in.getLong())),
+                        in.hasRemaining() && in.get() == 1));
     }
 }

@@ -25,7 +25,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
@@ -74,6 +76,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private boolean trimPointChanged;
     private LongBinaryOperator trimIndexLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
+    private BiConsumer<Integer, Map<Integer, Long>> truncationListener = (topicId, offsetsByQueue) -> {};
 
     /** The applier thread's view. Readers use {@link #trim}, which follows once all messages below are visible. */
     private TrimPoint appliedTrim;
@@ -153,6 +156,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Sets the listener for deletions of old log entries. Call this before the first entry is applied. */
     public void onTrim(TrimListener listener) {
         trimListener = listener;
+    }
+
+    /**
+     * Sets the listener that gets a truncated topic's ID and its new start offsets by queue ID, before {@link #minOffset} rises.
+     * Call this before the first entry is applied.
+     */
+    public void beforeTruncation(BiConsumer<Integer, Map<Integer, Long>> listener) {
+        truncationListener = listener;
     }
 
     /**
@@ -414,6 +425,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 : found;
     }
 
+    /** Like {@link #firstMessageAtOrAfter}, but opens no history file. Of a moved message, only the offset is exact. */
+    public Optional<MessagePosition> estimateFirstMessageAtOrAfter(int topicId, int queueId, long offset) {
+        long from = Math.max(offset, minOffset(topicId, queueId));
+        return movedRows
+                .estimatePosition(topicId, queueId, from)
+                .or(() -> firstMessageAtOrAfter(topicId, queueId, from));
+    }
+
     /** Returns the store time of the queue's newest message; empty if the queue is empty. */
     public OptionalLong newestMessageMillis(int topicId, int queueId) {
         long newest = maxOffset(topicId, queueId) - 1;
@@ -425,6 +444,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns the offset of a log entry's message; empty if it was deleted, was never appended, is aborted or is not stable. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         return locator.offsetOf(topicId, queueId, logIndex, ordinal);
+    }
+
+    /** Returns whether a message that a log entry has appended is now in a gap. Returns false if it may be deleted instead. */
+    public boolean isCompacted(int topicId, int queueId, long logIndex, int ordinal) {
+        return hasGaps(topicId)
+                && logIndex <= movedIndex(topicId)
+                && offsetOf(topicId, queueId, logIndex, ordinal).isEmpty()
+                && locator.hasGapAt(topicId, queueId, logIndex);
     }
 
     /** Returns the offset of the first message stored at or after the log index, or else {@link #maxOffset}. */
@@ -631,13 +658,21 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private void deleteBefore(DeleteBefore command) {
+        Map<Integer, Map<Integer, Long>> truncated = new TreeMap<>();
         for (DeleteBefore.StartOffset start : command.offsets()) {
             transactions.forgetBelowOffset(
                     start.topicId(), start.queueId(), startOffsets.get(start.topicId(), start.queueId()));
-            nextOffsetOf(start.topicId(), start.queueId())
-                    .ifPresent(
-                            end -> startOffsets.raise(start.topicId(), start.queueId(), Math.min(start.offset(), end)));
+            nextOffsetOf(start.topicId(), start.queueId()).ifPresent(end -> {
+                long offset = Math.min(start.offset(), end);
+                startOffsets.raise(start.topicId(), start.queueId(), offset);
+                if (command.isTruncation()) {
+                    truncated
+                            .computeIfAbsent(start.topicId(), id -> new TreeMap<>())
+                            .put(start.queueId(), offset);
+                }
+            });
         }
+        truncated.forEach(truncationListener);
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {

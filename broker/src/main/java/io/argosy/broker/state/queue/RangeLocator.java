@@ -121,6 +121,19 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
         return OptionalLong.empty();
     }
 
+    /** Returns whether a gap can hold messages of the log entry. A gap has only the log index of its last message. */
+    boolean hasGapAt(int topicId, int queueId, long logIndex) {
+        long from = index.firstOffsetFromLogIndex(topicId, queueId, logIndex);
+        // An entry before the first range may be deleted instead.
+        boolean mayBeDeleted = from > 0 && from == index.minOffset(topicId, queueId);
+        boolean[] found = {false};
+        index.visitRanges(topicId, queueId, from, index.maxOffset(topicId, queueId), range -> {
+            found[0] = range.isGap() && !(mayBeDeleted && range.baseOffset() <= from && range.logIndex() > logIndex);
+            return !found[0] && range.logIndex() <= logIndex;
+        });
+        return found[0];
+    }
+
     Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long wantedOffset) {
         long offset = Math.min(wantedOffset, index.stableOffset(topicId, queueId));
         long first = index.minOffset(topicId, queueId);

@@ -9,7 +9,9 @@ import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.transaction.TransactionCommand.Claim;
 import io.argosy.broker.state.transaction.TransactionFixture;
@@ -122,5 +124,21 @@ class AbortedRecordsTest extends HistoryFixture {
         leader.commit(new DeleteTopic(now(), "table"));
         assertThat(steps.end(open, false).status()).isEqualTo(TransactionOutcome.Status.DONE);
         assertThat(abortedRowCount()).isZero();
+    }
+
+    @Test
+    void searchReadsTheAbortRowOfATransactionOnce() {
+        createTopic(CleanupPolicy.DELETE);
+        Claim open = steps.begin(steps.init("open"));
+        for (int i = 0; i < 10; i++) {
+            steps.send(open, 0, "a");
+        }
+        steps.end(open, false);
+        var store = (InMemoryStateStore) leader.store;
+        long before = store.lookupCount();
+
+        assertThat(leader.queues.locate(1, 0, 0, 10)).hasSize(10).allMatch(ConsecutiveMessageRange::isAborted);
+
+        assertThat(store.lookupCount() - before).isOne();
     }
 }

@@ -383,4 +383,21 @@ class CompactionTest extends HistoryFixture {
         assertThat(leader.state.history().manifest().compactions()).isEmpty();
         assertThat(files()).isEmpty();
     }
+
+    @Test
+    void removedMessagesAreToldFromKeptAndDeletedOnes() {
+        createTopic(1);
+        List<Long> logIndexes = new ArrayList<>();
+        for (String record : List.of("a=1", "b=1", "c=1", "d=1", "b=2", "c=2")) {
+            send(record);
+            logIndexes.add(leader.raft.status().lastIndex());
+        }
+        settle();
+
+        assertThat(logIndexes)
+                .map(index -> leader.queues.isCompacted(TOPIC, 0, index, 0))
+                .containsExactly(false, true, true, false, false, false);
+        truncate(TOPIC, 0, 1);
+        assertThat(leader.queues.isCompacted(TOPIC, 0, logIndexes.get(0), 0)).isFalse();
+    }
 }

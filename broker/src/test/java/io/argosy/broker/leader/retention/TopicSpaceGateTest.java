@@ -1,14 +1,18 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.BrokerFixtures.cleanupPolicy;
+import static io.argosy.broker.BrokerFixtures.compactedTopic;
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
 import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -254,5 +258,48 @@ class TopicSpaceGateTest {
         leader.commit(new DeleteBefore(leader.nowMillis.get(), List.of(start)));
         gate.recheckBlockedTopics();
         assertThat(send("archive", 100)).isEqualTo(10);
+    }
+
+    @Test
+    void restartedReplicaFindsAFullTopicWithoutReadingAHistoryFile() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
+        assertThat(send("ledger", 100)).isEqualTo(10);
+        consumeUpTo("ledger", 4);
+        gate.recheckBlockedTopics();
+        assertThat(send("ledger", 100)).isEqualTo(4);
+        TrimFixture.moveAndTrimWholeLog(leader);
+        consumeUpTo("ledger", 5);
+        setReserve("ledger", 8L * MESSAGE_BYTES);
+
+        LeaderFixture restarted = TrimFixture.restart(leader);
+        var measured = new TopicBacklogs(restarted.state, group -> false, restarted.clock, () -> 0);
+        var newGate =
+                new TopicSpaceGate(restarted.state, measured, () -> pool, logSpace, new ManualTimers(), () -> true);
+        newGate.onApplied(leader.raft.entries().subList(0, 1));
+
+        assertThat(newGate.rejectionReason(topic("ledger"))).isPresent();
+        assertThat(restarted.state.localHistory().directory().readBytes()).isZero();
+        assertThat(measured.estimateBacklogOf(topic("ledger")).unreadBytes())
+                .isCloseTo(measured.backlogOf(topic("ledger")).unreadBytes(), withinPercentage(1));
+        assertThat(restarted.state.localHistory().directory().readBytes()).isPositive();
+    }
+
+    @Test
+    void topicThatStopsCompactingStaysUndeletableDuringTheGracePeriod() {
+        long now = leader.nowMillis.get();
+        leader.commit(new RaiseFeatureLevel(now, Feature.HISTORY_FILES.level()));
+        leader.commit(compactedTopic(now, "table", 1, cleanupPolicy(CleanupPolicy.COMPACT_DELETE)));
+        send("table", 1);
+        var grace = RetentionGracePeriod.forAnHour(now);
+        leader.commit(new ConfigureTopic(
+                now,
+                "table",
+                retentionSettings(Optional.empty(), Optional.empty())
+                        .withCompaction(cleanupPolicy(CleanupPolicy.DELETE))
+                        .withRetentionGracePeriod(grace)));
+
+        assertThat(backlogs.backlogOf(topic("table")).undeletableBytes()).isPositive();
+        leader.nowMillis.set(grace.untilMillis());
+        assertThat(backlogs.backlogOf(topic("table")).undeletableBytes()).isZero();
     }
 }

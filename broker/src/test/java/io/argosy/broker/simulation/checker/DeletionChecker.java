@@ -12,7 +12,7 @@ import java.util.Set;
 /**
  * Checks {@link Rule#COUNTED}. The outcome of a request can be unknown, so the history gives two bounds for a consumer
  * group's count in a queue: it must include the messages that were certainly unread when they were deleted, and must
- * exclude those that were certainly read.
+ * exclude those that were certainly read. A truncation counts as a skip.
  */
 public final class DeletionChecker {
 
@@ -23,19 +23,25 @@ public final class DeletionChecker {
      */
     public record Counts(long deletedWithoutConsumerGroup, Map<String, Map<Integer, Long>> deletedByGroupAndQueue) {}
 
-    private record Report(Counts counts, long deletedCount, long reportedAtMillis) {}
+    private record Report(Counts counts, long deletedCount, long untruncatedCount, long reportedAtMillis) {}
 
     private record Delivery(String group, String id) {}
 
     private final SendChecker sends;
     private final DeliveryChecker deliveryChecker;
+    private final RetentionChecker retention;
+
+    /** By topic, the number of deleted messages that no truncation has asked for. */
+    private final Map<String, Long> untruncatedCounts = new HashMap<>();
+
     private final Map<String, Report> lastReports = new HashMap<>();
     private final Map<String, Map<Integer, Long>> minOffsets = new HashMap<>();
     private final Map<Delivery, Position> deletedUnconsumedMessages = new HashMap<>();
     private final Map<Delivery, Position> deletedConsumedMessages = new HashMap<>();
     private final Set<Delivery> possiblyAcked = new HashSet<>();
 
-    DeletionChecker(SendChecker sends, DeliveryChecker deliveryChecker) {
+    DeletionChecker(SendChecker sends, DeliveryChecker deliveryChecker, RetentionChecker retention) {
+        this.retention = retention;
         this.sends = sends;
         this.deliveryChecker = deliveryChecker;
     }
@@ -50,6 +56,8 @@ public final class DeletionChecker {
         Map<Integer, Long> queues = minOffsets.computeIfAbsent(topic, any -> new HashMap<>());
         long from = queues.getOrDefault(queue, 0L);
         queues.put(queue, Math.max(from, offset));
+        untruncatedCounts.merge(
+                topic, Math.max(0, offset - Math.max(from, retention.truncationOffset(topic, queue))), Long::sum);
         Report last = lastReports.get(topic);
         if (last == null) {
             return;
@@ -65,7 +73,9 @@ public final class DeletionChecker {
     private void classifyAsReadOrUnread(SendRecord send, Position position, Report last) {
         for (String group : last.counts.deletedByGroupAndQueue.keySet()) {
             if (deliveryChecker.isUnconsumedSince(group, send, last.reportedAtMillis)) {
-                deletedUnconsumedMessages.put(new Delivery(group, send.sent.id()), position);
+                if (position.offset() >= retention.truncationOffset(position.topic(), position.queue())) {
+                    deletedUnconsumedMessages.put(new Delivery(group, send.sent.id()), position);
+                }
             } else if (deliveryChecker.wasConsumedBefore(group, send, last.reportedAtMillis)) {
                 deletedConsumedMessages.put(new Delivery(group, send.sent.id()), position);
             }
@@ -81,12 +91,13 @@ public final class DeletionChecker {
         }
         Map<Integer, Long> queues = minOffsets.getOrDefault(topic, Map.of());
         long deleted = queues.values().stream().mapToLong(Long::longValue).sum();
-        Report last = lastReports.put(topic, new Report(counts, deleted, now));
+        long untruncated = untruncatedCounts.getOrDefault(topic, 0L);
+        Report last = lastReports.put(topic, new Report(counts, deleted, untruncated, now));
         if (last == null) {
             return;
         }
         long added = counts.deletedWithoutConsumerGroup - last.counts.deletedWithoutConsumerGroup;
-        if (added < (hasConsumerGroup(topic, counts) ? 0 : deleted - last.deletedCount)
+        if (added < (hasConsumerGroup(topic, counts) ? 0 : untruncated - last.untruncatedCount)
                 || added > (hasConsumerGroup(topic, last.counts) ? 0 : deleted - last.deletedCount)) {
             throw new RuleViolation(
                     Rule.COUNTED,

@@ -26,7 +26,7 @@ public final class HistoryChecker {
     private final BackupChecker backup = new BackupChecker();
     private final RetentionChecker retention = new RetentionChecker(deliveryChecker);
     private final CompactionChecker compaction = new CompactionChecker(() -> this.now, retention);
-    private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker);
+    private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker, retention);
     private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
     private long now;

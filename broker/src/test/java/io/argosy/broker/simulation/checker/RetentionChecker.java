@@ -120,6 +120,11 @@ public final class RetentionChecker {
         offsets.forEach((queue, offset) -> topic(name).truncationOffsets.merge(queue, offset, Math::max));
     }
 
+    /** Returns the offset below which a truncation may have deleted the messages of a queue. */
+    long truncationOffset(String name, int queue) {
+        return topics.containsKey(name) ? topic(name).truncationOffsets.getOrDefault(queue, 0L) : 0;
+    }
+
     public void setReserve(String name, long bytes, boolean rejects) {
         topic(name).reserveBytes = bytes;
         topic(name).rejectsWhenFull = rejects;

@@ -37,6 +37,7 @@ public final class InMemoryStateStore implements StateStore {
     private final Map<Family, NavigableMap<byte[], byte[]>> flushedColumnFamilies = new EnumMap<>(Family.class);
     private final List<Change> unflushedChanges = new ArrayList<>();
     private final LongAdder visitedRows = new LongAdder();
+    private final LongAdder lookups = new LongAdder();
     private final Disk disk;
     private long appliedIndex;
     private long durableAppliedIndex;
@@ -74,6 +75,7 @@ public final class InMemoryStateStore implements StateStore {
 
     @Override
     public Optional<byte[]> get(Family family, byte[] key) {
+        lookups.increment();
         lock.readLock().lock();
         try {
             return Optional.ofNullable(rowsOf(columnFamilies, family).get(key)).map(byte[]::clone);
@@ -88,6 +90,11 @@ public final class InMemoryStateStore implements StateStore {
             visitedRows.increment();
             return visitor.test(key, value);
         });
+    }
+
+    /** Returns the number of calls of {@link #get} so far. */
+    public long lookupCount() {
+        return lookups.sum();
     }
 
     /** Rows that {@link #scan} has shown so far. */

@@ -1,11 +1,13 @@
 package io.argosy.cli.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.wire.batch.KeyPartitioner;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,5 +64,22 @@ final class CompactedTopicMessagesTest extends ClusterPerClass {
         }
 
         assertThat(runOk("consume events --until-end").lines()).hasSize(1);
+    }
+
+    @Test
+    @LongRun
+    void explainSaysWhichMessageCompactionHasRemoved() throws IOException {
+        runOk("topic create stock --queues 1 --cleanup-policy compact --max-compaction-lag 1ms");
+        runOk("produce stock --key apple -m 1");
+        String replaced = idOfOnlyMessage("stock");
+        runOk("produce stock --key apple -m 2");
+
+        await().untilAsserted(() -> runOk("message explain", replaced).assertOutContains("removed by compaction"));
+
+        assertThat(runOk("message explain", idOfOnlyMessage("stock")).out()).doesNotContain("compaction");
+    }
+
+    private String idOfOnlyMessage(String topic) throws IOException {
+        return runOk("consume " + topic + " --until-end -o jsonl").text("messageId");
     }
 }

@@ -188,7 +188,7 @@ public final class UnreadRetentionIssues {
                 loss.getTopic(),
                 "topic " + loss.getTopic() + " lost " + TextFormatting.formatCount(loss.getMessages(), "message")
                         + " that no consumer group had started to read.",
-                "This is expected after a truncation. Otherwise, start its consumers. If the storage was full, raise raft.maxBytes or the topic's reserve; if not, increase its retention.",
+                "Start its consumers. If the storage was full, raise raft.maxBytes or the topic's reserve; if not, increase its retention.",
                 JsonDocuments.newObject().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 

@@ -93,13 +93,15 @@ public final class MessageTraceFormat {
         // to a majority", even if the commit time is unknown.
         String safe = "; replicated to a majority"
                 + (event.hasCommittedMillis() ? " by " + formatTime(event.getCommittedMillis()) : "");
+        String stored = "stored in " + formatLocation(event.getPlace())
+                + (event.getReason().equals("COMPACTED") ? ", and later removed by compaction" : "");
         return switch (event.getWhat()) {
-            case "STORED" -> "stored in " + formatLocation(event.getPlace()) + safe;
+            case "STORED" -> stored + safe;
             case "SENT_AGAIN" -> "retried by its producer and deduplicated";
             case "WAITS_FOR_TIME" -> "scheduled for delivery at " + until + safe;
             case "WAITS_FOR_COMMIT" -> "waiting for its transaction to commit" + safe;
-            case "CAME_DUE" -> "delivery time reached: stored in " + formatLocation(event.getPlace());
-            case "COMMITTED" -> "its transaction was committed: stored in " + formatLocation(event.getPlace());
+            case "CAME_DUE" -> "delivery time reached: " + stored;
+            case "COMMITTED" -> "its transaction was committed: " + stored;
             case "WITHDRAWN" -> "recalled, or its transaction was rolled back: it is not delivered";
             case "TAKEN" ->
                 group + ": delivered to " + event.getClient() + ", attempt " + event.getAttempt() + ", lease until "

@@ -133,10 +133,12 @@ function keySearchPage(a, query) {
 
 // ---------------------------------------------------------------- delivery history
 
+const storedText = e => `写入 ${e.topic}${at(e)}${e.reason === 'COMPACTED' ? '，之后被压实移除' : ''}`;
+
 /** Chinese texts by event type. The server sends the English text in `text`. */
 const chinese = {
-  STORED: e => `写入 ${e.topic}${at(e)}${replicatedText(e)}`, SENT_AGAIN: () => '客户端重复发送，只保存一次', WAITS_FOR_TIME: e => `等待投递，时间 ${clock(Date.parse(e.until), true)}${replicatedText(e)}`, WAITS_FOR_COMMIT: e => `等待事务结束${replicatedText(e)}`,
-  CAME_DUE: e => `到期，写入 ${e.topic}${at(e)}`, COMMITTED: e => `事务已提交，写入 ${e.topic}${at(e)}`, WITHDRAWN: () => '已撤回或事务已回滚，不会投递',
+  STORED: e => `${storedText(e)}${replicatedText(e)}`, SENT_AGAIN: () => '客户端重复发送，只保存一次', WAITS_FOR_TIME: e => `等待投递，时间 ${clock(Date.parse(e.until), true)}${replicatedText(e)}`, WAITS_FOR_COMMIT: e => `等待事务结束${replicatedText(e)}`,
+  CAME_DUE: e => `到期，${storedText(e)}`, COMMITTED: e => `事务已提交，${storedText(e)}`, WITHDRAWN: () => '已撤回或事务已回滚，不会投递',
   TAKEN: e => `${e.group}：由 ${e.client} 取走，第 ${e.attempt} 次，到 ${clock(Date.parse(e.until), true)} 为止`, EXTENDED: e => `${e.group}：${e.client} 延长到 ${clock(Date.parse(e.until), true)}`, 
   RETURNED: e => `${e.group}：${e.failure ? '失败' : '失败或放回'}，${e.last ? '不再投递' : e.until ? `${clock(Date.parse(e.until), true)} 起再次投递` : '将再次投递'}`,
   ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `，${reasonText(e.reason)}` : ''}`, SENT_BACK: e => `${e.group}：从死信重新投递 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
