@@ -28,15 +28,18 @@ public record Application(String servers, String topic) {
     private static final Duration POLL = Duration.ofMillis(50);
     private static final long START = System.currentTimeMillis();
     private static final byte[] BINARY = {0, -1, -128};
+    private static final boolean CLASSIC = System.getenv("GROUP_PROTOCOL").equals("classic");
 
     public static void main(String[] arguments) throws Exception {
         Application application = new Application(arguments[0], arguments[1]);
         application.produce();
         application.consumeAndResume();
         application.seek();
-        application.rebalance("Range");
-        application.rebalance("CooperativeSticky");
-        application.replaceStaticMember();
+        application.rebalance("Range", "range");
+        application.rebalance("CooperativeSticky", "uniform");
+        if (CLASSIC) {
+            application.replaceStaticMember();
+        }
         application.readForeignMessages();
         application.produceWithFewerAcks();
         application.provokeErrors();
@@ -86,8 +89,10 @@ public record Application(String servers, String topic) {
         }
     }
 
-    private void rebalance(String assignor) {
-        Object[] settings = {"partition.assignment.strategy", "org.apache.kafka.clients.consumer." + assignor + "Assignor"};
+    private void rebalance(String assignor, String remoteAssignor) {
+        Object[] settings = CLASSIC
+                ? new Object[] {"partition.assignment.strategy", "org.apache.kafka.clients.consumer." + assignor + "Assignor"}
+                : new Object[] {"group.remote.assignor", remoteAssignor};
         try (var staying = consumer(assignor, settings)) {
             staying.subscribe(List.of(topic));
             poll(staying, 1);
@@ -178,6 +183,9 @@ public record Application(String servers, String topic) {
     private KafkaConsumer<byte[], byte[]> consumer(String group, Object... settings) {
         Map<String, Object> all = configuration(settings);
         all.putAll(Map.of("group.id", topic + "." + group, "auto.offset.reset", "earliest", "enable.auto.commit", false));
+        if (!CLASSIC) {
+            all.put("group.protocol", "consumer");
+        }
         if (!all.containsKey("group.protocol")) {
             // No session expires during the test, so a member that is gone must have left.
             all.put("session.timeout.ms", 300_000);

@@ -1,8 +1,11 @@
 """Prints what an application of confluent-kafka, and so of librdkafka, sees."""
+import os
 from contextlib import closing
 
 from common import BINARY, CODECS, RECORDS, SERVERS, START, TOPIC, attempt, show, show_received
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+
+PROTOCOL = os.environ["GROUP_PROTOCOL"]
 
 
 def new_producer(settings):
@@ -11,7 +14,7 @@ def new_producer(settings):
 
 def subscribe(group, settings={}, topic=TOPIC):
     consumer = Consumer({"bootstrap.servers": SERVERS, "group.id": f"{TOPIC}.{group}", "auto.offset.reset": "earliest",
-                         "enable.auto.commit": False, "check.crcs": True, **settings})
+                         "enable.auto.commit": False, "check.crcs": True, "group.protocol": PROTOCOL, **settings})
     consumer.subscribe([topic])
     return closing(consumer)
 
@@ -61,8 +64,10 @@ with subscribe("resume") as consumer:
     consumer.seek(TopicPartition(TOPIC, 0, 1000))
     show("reset from beyond the end to", poll(consumer, 1)[0].offset())
 
-for assignor in ["range", "cooperative-sticky"]:
+for assignor, remote_assignor in [("range", "range"), ("cooperative-sticky", "uniform")]:
     settings = {"partition.assignment.strategy": assignor, "heartbeat.interval.ms": 200, "session.timeout.ms": 300_000}
+    if PROTOCOL == "consumer":
+        settings = {"group.remote.assignor": remote_assignor}
     with subscribe(assignor, settings) as staying:
         poll(staying, 1)
         partitions = len(staying.assignment())

@@ -27,6 +27,7 @@ public class Shop {
                 "--topic=" + topic,
                 "--logging.level.root=warn",
                 "--spring.kafka.bootstrap-servers=" + arguments[0],
+                "--spring.kafka.consumer.properties.group.protocol=" + System.getenv("GROUP_PROTOCOL"),
                 "--spring.kafka.consumer.auto-offset-reset=earliest")) {
             KafkaTemplate<String, String> template = context.getBean(KafkaTemplate.class);
             System.out.println("> sent at: " + template.send(topic, 0, "key", "first").get().getRecordMetadata().offset());

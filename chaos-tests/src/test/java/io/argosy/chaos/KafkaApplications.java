@@ -1,10 +1,14 @@
 package io.argosy.chaos;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +28,15 @@ final class KafkaApplications {
     /** These let the broker create their topic. The others need two partitions. */
     private static final Set<String> AUTO_CREATING = Set.of("defaults", "sarama", "spring");
 
+    /** These read the variable {@code GROUP_PROTOCOL}. */
+    private static final Set<String> WITH_BOTH_PROTOCOLS =
+            Set.of(KafkaPrograms.NEWEST_JAVA_CLIENT, "librdkafka", "spring");
+
+    /** In the consumer protocol, a static member cannot replace one that is still active. */
+    private static final Set<String> CLASSIC_OBSERVATIONS = Set.of(
+            KafkaPrograms.NEWEST_JAVA_CLIENT + "/rebalances for a static member",
+            KafkaPrograms.NEWEST_JAVA_CLIENT + "/commit of the replaced member");
+
     private KafkaApplications() {}
 
     static Stream<String> names() {
@@ -42,6 +55,10 @@ final class KafkaApplications {
                 .filter(name -> name.matches(System.getProperty("argosy.scenarios", ".*")));
     }
 
+    static Stream<String> namesWithBothProtocols() {
+        return names().filter(WITH_BOTH_PROTOCOLS::contains);
+    }
+
     private static ProcessBuilder program(String name) throws IOException {
         return switch (name) {
             case "librdkafka" -> KafkaPrograms.python("with_librdkafka.py");
@@ -58,15 +75,34 @@ final class KafkaApplications {
 
     static Observations run(String name, String broker, String bootstrapServers, Path workingDirectory)
             throws IOException, InterruptedException, ExecutionException {
+        return run(name, "classic", broker, bootstrapServers, workingDirectory);
+    }
+
+    /** Checks that an application observes with {@code group.protocol=consumer} what it does with the classic protocol. */
+    static void assertSameWithConsumerProtocol(
+            Observations classic, String name, String broker, String bootstrapServers, Path workingDirectory)
+            throws IOException, InterruptedException, ExecutionException {
+        Map<String, String> expected =
+                new LinkedHashMap<>(classic.filterScenarios(name::equals).values());
+        expected.keySet().removeAll(CLASSIC_OBSERVATIONS);
+        Observations observed = run(name, "consumer", broker, bootstrapServers, workingDirectory);
+        assertThat(observed.deviationsFrom(new Observations(expected))).isEmpty();
+    }
+
+    private static Observations run(
+            String name, String protocol, String broker, String bootstrapServers, Path workingDirectory)
+            throws IOException, InterruptedException, ExecutionException {
+        String topic = protocol.equals("classic") ? name : name + '-' + protocol;
         Path logs = KafkaPrograms.logDirectory("applications-on-" + broker);
-        Path output = logs.resolve(name + ".out");
+        Path output = logs.resolve(topic + ".out");
         ProcessBuilder program = program(name)
                 .directory(workingDirectory.toFile())
                 .redirectOutput(output.toFile())
-                .redirectError(logs.resolve(name + ".err").toFile());
-        program.command().addAll(List.of(bootstrapServers, name));
+                .redirectError(logs.resolve(topic + ".err").toFile());
+        program.command().addAll(List.of(bootstrapServers, topic));
+        program.environment().put("GROUP_PROTOCOL", protocol);
         if (!AUTO_CREATING.contains(name)) {
-            KafkaTopics.create(bootstrapServers, name, 2);
+            KafkaTopics.create(bootstrapServers, topic, 2);
         }
         List<String> lines = new ArrayList<>();
         Process process = program.start();
@@ -76,7 +112,7 @@ final class KafkaApplications {
                 lines.add(name + "/ABORTED: see " + logs);
             } else {
                 // librdkafka silently turns off a codec if the advertised versions do not suit it.
-                lines.add(name + "/stored codecs: " + KafkaTopics.codecs(bootstrapServers, name));
+                lines.add(name + "/stored codecs: " + KafkaTopics.codecs(bootstrapServers, topic));
             }
         } finally {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
@@ -84,7 +120,7 @@ final class KafkaApplications {
         }
         Files.readAllLines(output).stream()
                 .filter(line -> line.startsWith("> "))
-                .forEach(line -> lines.add(name + "/" + line.substring(2)));
+                .forEach(line -> lines.add(name + "/" + line.substring(2).replace(topic, name)));
         return Observations.parse(lines);
     }
 }

@@ -60,4 +60,12 @@ class KafkaApplicationsIT {
         KafkaApplications.RECORDING.assertArgosyMatches(
                 KafkaApplications.run(application, "argosy", follower, directory), application::equals);
     }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("io.argosy.chaos.KafkaApplications#namesWithBothProtocols")
+    void behaviorIsTheSameWithTheConsumerProtocol(String application, @TempDir Path directory) throws Exception {
+        String follower = cluster.replicaAddress(cluster.awaitLeader() % 3 + 1);
+        KafkaApplications.assertSameWithConsumerProtocol(
+                KafkaApplications.RECORDING.argosy(), application, "argosy", follower, directory);
+    }
 }

@@ -29,4 +29,11 @@ class KafkaApplicationsRecordingIT {
         KafkaApplications.RECORDING.assertKafkaMatches(
                 KafkaApplications.run(application, "kafka", kafka.bootstrapServers(), directory), application::equals);
     }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("io.argosy.chaos.KafkaApplications#namesWithBothProtocols")
+    void behaviorIsTheSameWithTheConsumerProtocol(String application, @TempDir Path directory) throws Exception {
+        KafkaApplications.assertSameWithConsumerProtocol(
+                KafkaApplications.RECORDING.kafka(), application, "kafka", kafka.bootstrapServers(), directory);
+    }
 }

@@ -38,8 +38,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @LongRun
 class KafkaFailoverIT {
-    private static final int KILLS = Integer.getInteger("argosy.kills", LongRun.RELEASE ? 200 : 20);
-    private static final Map<String, String> SETTINGS = Map.of(
+    static final int KILLS = Integer.getInteger("argosy.kills", LongRun.RELEASE ? 200 : 20);
+    static final Map<String, String> SETTINGS = Map.of(
             // A restart scans the last segment, with its preallocated space.
             "ARGOSY_RAFT_SEGMENT_SIZE",
             "1MiB",

@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -18,6 +19,7 @@ import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -104,6 +106,15 @@ final class KafkaTopics {
                     .distinct()
                     .toList();
         }
+    }
+
+    /** Creates a member of a consumer group that starts at the earliest offset, and does not commit by itself. */
+    static KafkaConsumer<String, String> newMember(
+            String servers, String group, GroupProtocol protocol, Map<String, Object> settings) {
+        Map<String, Object> all = new HashMap<>(settings);
+        all.putAll(Map.of("bootstrap.servers", servers, "group.id", group, "group.protocol", protocol.name));
+        all.putAll(Map.of("auto.offset.reset", "earliest", "enable.auto.commit", false));
+        return new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());
     }
 
     private static KafkaConsumer<String, String> newConsumer(String servers) {
