@@ -33,6 +33,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -163,12 +165,44 @@ final class KafkaPermissionsTest {
             assertThat(partition.errorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
             assertThat(partition.records().sizeInBytes()).isZero();
             Target.of("wanted").call(client, ApiMessageType.METADATA, 12);
-            assertThat(server.adminChannel()
-                            .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
-                            .getRightsList())
-                    .extracting(missing -> missing.getUser() + " " + missing.getResource())
-                    .contains("revoked topic:revoked%t", "revoked topic:wanted%t");
+            assertThat(missingPermissions()).contains("revoked topic:revoked%t", "revoked topic:wanted%t");
         }
+    }
+
+    @Test
+    void patternOmitsAForbiddenTopicSilentlyAndItsNameIsRejected() {
+        try (var client = owner("matching", user -> {});
+                var other = owner("unmatched", user -> {})) {
+            Uuid own = KafkaFrameFuzzer.createTopic(client, "matching%t");
+            KafkaFrameFuzzer.createTopic(other, "unmatched%t");
+            var join = new ConsumerGroupHeartbeatRequestData()
+                    .setGroupId("matching%g")
+                    .setMemberId("a")
+                    .setRebalanceTimeoutMs(60_000)
+                    .setSubscribedTopicRegex(".*")
+                    .setTopicPartitions(List.of());
+            await().untilAsserted(() -> assertThat(client.<ConsumerGroupHeartbeatResponseData>call(join, 1)
+                            .assignment()
+                            .topicPartitions())
+                    .extracting(topic -> topic.topicId())
+                    .containsExactly(own));
+            assertThat(missingPermissions()).noneMatch(missing -> missing.startsWith("matching "));
+
+            join.setSubscribedTopicNames(List.of("unmatched%t"));
+            assertThat(client.<ConsumerGroupHeartbeatResponseData>call(join, 1).errorCode())
+                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+            assertThat(missingPermissions()).contains("matching topic:unmatched%t");
+        }
+    }
+
+    private static List<String> missingPermissions() {
+        return server
+                .adminChannel()
+                .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                .getRightsList()
+                .stream()
+                .map(missing -> missing.getUser() + " " + missing.getResource())
+                .toList();
     }
 
     @ParameterizedTest

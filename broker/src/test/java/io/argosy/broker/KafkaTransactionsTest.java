@@ -33,6 +33,8 @@ import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -247,7 +249,7 @@ final class KafkaTransactionsTest {
     }
 
     @Test
-    void belowTheFeatureLevelProducersFailAtOnceAndThePermissionIsRejected() throws Exception {
+    void level20RejectsTransactionsTheirPermissionAndTheConsumerProtocol() throws Exception {
         try (LocalCluster cluster = LocalCluster.startAtFeatureLevel(directory, 20);
                 var producer = producer(settings(cluster, 0), true);
                 var client =
@@ -261,6 +263,16 @@ final class KafkaTransactionsTest {
             FindCoordinatorResponseData found = client.call(
                     new FindCoordinatorRequestData().setKeyType((byte) 1).setKey("id"), 2);
             assertThat(Errors.forCode(found.errorCode())).isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+            ConsumerGroupHeartbeatResponseData joined = client.call(
+                    new ConsumerGroupHeartbeatRequestData()
+                            .setGroupId("g")
+                            .setMemberId("a")
+                            .setRebalanceTimeoutMs(60_000)
+                            .setSubscribedTopicNames(List.of("orders"))
+                            .setTopicPartitions(List.of()),
+                    1);
+            assertThat(Errors.forCode(joined.errorCode())).isEqualTo(Errors.UNSUPPORTED_VERSION);
+            assertThat(joined.errorMessage()).contains("group.protocol=consumer", "feature level 21");
             var access = ClusterSettings.newBuilder();
             access.addGrantsBuilder()
                     .setUser("*")

@@ -10,6 +10,8 @@ public final class GroupError extends RuntimeException {
         UNKNOWN_MEMBER,
         /** The member has missed a rebalance, so its queues may have other owners. */
         STALE_GENERATION,
+        /** The consumer group does not exist, or has never had members. */
+        NO_GENERATION,
         /** The member must take part in a rebalance. */
         REBALANCING,
         /** Another consumer has taken over the instance ID. */

@@ -65,6 +65,11 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
         KafkaError code = switch (error.reason()) {
             case UNKNOWN_MEMBER -> KafkaError.UNKNOWN_MEMBER_ID;
             case STALE_GENERATION -> KafkaError.ILLEGAL_GENERATION;
+            // Only commits get it, and the consumer protocol does not expect ILLEGAL_GENERATION.
+            case NO_GENERATION ->
+                call.version() >= OffsetCommit.MEMBER_EPOCH_VERSION
+                        ? KafkaError.UNKNOWN_MEMBER_ID
+                        : KafkaError.ILLEGAL_GENERATION;
             case REBALANCING -> KafkaError.REBALANCE_IN_PROGRESS;
             case FENCED -> KafkaError.FENCED_INSTANCE_ID;
             case INCOMPATIBLE_PROTOCOL -> KafkaError.INCONSISTENT_GROUP_PROTOCOL;

@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 final class OffsetCommit {
     static final KafkaApi<Request, Response> API = new KafkaApi<>(8, 2, 9, 8, Request.class, Response.class);
 
+    /** The first version that members of the consumer protocol send. */
+    static final int MEMBER_EPOCH_VERSION = 9;
+
     private OffsetCommit() {}
 
     record Request(

@@ -129,8 +129,12 @@ class ConsumerProtocolFixture extends GroupCoordinatorFixture {
         }
 
         Object commit(int claimed, Partition partition) {
-            var offsets =
-                    Map.of(new QueueName(partition.topic().name(), partition.index()), new CommittedOffset(0, ""));
+            return commit(
+                    claimed,
+                    Map.of(new QueueName(partition.topic().name(), partition.index()), new CommittedOffset(0, "")));
+        }
+
+        Object commit(int claimed, Map<QueueName, CommittedOffset> offsets) {
             Reply<Map<QueueName, BrokerError>> response =
                     call((context, reply) -> coordinator.commit(context, membership(claimed), offsets, reply));
             return response.outcome;

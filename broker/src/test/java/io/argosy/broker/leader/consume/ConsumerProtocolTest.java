@@ -5,6 +5,7 @@ import static io.argosy.broker.api.GroupError.Reason.FENCED_EPOCH;
 import static io.argosy.broker.api.GroupError.Reason.GROUP_FULL;
 import static io.argosy.broker.api.GroupError.Reason.INCOMPATIBLE_PROTOCOL;
 import static io.argosy.broker.api.GroupError.Reason.INSTANCE_IN_USE;
+import static io.argosy.broker.api.GroupError.Reason.NO_GENERATION;
 import static io.argosy.broker.api.GroupError.Reason.OTHER_PROTOCOL;
 import static io.argosy.broker.api.GroupError.Reason.STALE_EPOCH;
 import static io.argosy.broker.api.GroupError.Reason.UNKNOWN_ASSIGNOR;
@@ -14,9 +15,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.leases.LeaderMemoryAssertions;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.MemberState.Partition;
+import io.argosy.wire.route.HistoryTerms;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -100,6 +105,32 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         assertThat(stored().members()).isEmpty();
         assertThat(stored().isAssignedByBroker()).isTrue();
         LeaderMemoryAssertions.assertAllFreed(memory);
+    }
+
+    @Test
+    void commitToAForgottenConsumerGroupIsNotReportedAsAMissedRebalance() {
+        assertThat(a.commit(5, Map.of(QUEUE, new CommittedOffset(1, "")))).isEqualTo(NO_GENERATION);
+    }
+
+    /** The restore keeps ten records, and the member has read 15. Java repeats a failed commit with its new member epoch. */
+    @Test
+    void memberJoinsAgainAfterARestoreAndCommitsNoUndoneOffset() {
+        settle(a);
+        var undone = Map.of(QUEUE, new CommittedOffset(15, "", /* epoch= */ 1));
+        term += HistoryTerms.JUMP;
+        leader.raft.becomeLeaderInTerm(term);
+        leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
+        failOver();
+        publish(10);
+
+        assertThat(a.commit(a.epoch, undone)).isEqualTo(UNKNOWN_MEMBER);
+        assertThat(a.heartbeat()).isEqualTo(UNKNOWN_MEMBER);
+        assertThat(a.commit(-1, undone)).isEqualTo(UNKNOWN_MEMBER);
+        settle(a);
+        assertThat(a.partitions()).hasSize(2);
+        assertThat(committed()).isEmpty();
+        assertThat(a.commit(a.epoch, undone)).isEqualTo(OK);
+        assertThat(committed().orElseThrow().offset()).isEqualTo(10);
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.api.GroupError.Reason.INCOMPATIBLE_PROTOCOL;
+import static io.argosy.broker.api.GroupError.Reason.NO_GENERATION;
 import static io.argosy.broker.api.GroupError.Reason.REBALANCING;
-import static io.argosy.broker.api.GroupError.Reason.STALE_GENERATION;
 import static io.argosy.broker.api.GroupError.Reason.UNKNOWN_MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -240,7 +240,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         assertThat(deleteGroup()).isFalse();
         a.leave();
         assertThat(deleteGroup()).isTrue();
-        assertThat(a.commit(6).outcome).isEqualTo(STALE_GENERATION);
+        assertThat(a.commit(6).outcome).isEqualTo(NO_GENERATION);
         assertThat(committed()).isEmpty();
         assertThat(new LeaderFixture(store).groupTable.generation("g")).isEqualTo(GroupGeneration.NONE);
         consumeService.admin().undeleteGroup(1, "g", UndoWindow.Action.BACK, outcome -> {});

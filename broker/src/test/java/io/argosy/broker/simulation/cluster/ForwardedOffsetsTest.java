@@ -4,6 +4,7 @@ import static io.argosy.broker.simulation.cluster.SimulatedConsumer.CALLER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.leader.group.ConsumerKind;
@@ -15,6 +16,7 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.group.MemberState;
 import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
@@ -270,6 +272,33 @@ final class ForwardedOffsetsTest {
         world.isolated.add("a");
 
         assertThat(world.await(remote.join()).generation()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void memberOfTheConsumerProtocolKeepsItsPartitionThroughAnOutageOfTheHost(boolean byPattern) {
+        world.await(remote.heartbeat(byPattern));
+        world.run(1000);
+        var assigned = world.await(remote.heartbeat(byPattern));
+        var topic = new MemberState.Topic("remote", ClusterMetadataApi.topicUuid(added.uuid, 1));
+        assertThat(assigned.assignment()).contains(Set.of(new MemberState.Partition(topic, 0)));
+        assertThat(world.await(remote.commit(5, ""))).isEmpty();
+        assertThat(added.verdictForPushConsumer("remote")).isEqualTo(Verdict.REJECT);
+
+        world.isolated.add("a");
+        for (int beat = 0; beat < 24; beat++) {
+            if (beat == 10) {
+                remote.coordinator = world.start("m");
+            } else if (beat == 20) {
+                world.isolated.clear();
+            }
+            world.run(5000);
+            var result = world.await(remote.heartbeat(byPattern));
+            assertThat(result.assignment()).as("heartbeat %d", beat).isEqualTo(assigned.assignment());
+            assertThat(result.epoch()).isEqualTo(assigned.epoch());
+        }
+        assertThat(world.await(remote.lookUp(Optional.of(Set.of(remote.queue)))))
+                .isEqualTo(5);
     }
 
     @Test

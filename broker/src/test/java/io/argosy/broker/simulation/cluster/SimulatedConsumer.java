@@ -10,6 +10,8 @@ import io.argosy.broker.api.GroupCoordinatorApi.JoinResult;
 import io.argosy.broker.api.GroupCoordinatorApi.MemberName;
 import io.argosy.broker.api.GroupCoordinatorApi.Membership;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupCoordinatorApi.ReconcileRequest;
+import io.argosy.broker.api.GroupCoordinatorApi.ReconcileResult;
 import io.argosy.broker.api.GroupCoordinatorApi.SyncRequest;
 import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
@@ -66,6 +68,28 @@ final class SimulatedConsumer {
                     return synced.future;
                 })
                 .thenCompose(assignment -> lookUp(Optional.of(Set.of(queue))));
+    }
+
+    /** Sends a heartbeat of the consumer protocol that subscribes by name or by pattern. It reports no partitions. */
+    CompletableFuture<ReconcileResult> heartbeat(boolean byPattern) {
+        var member = new MemberName("member", "");
+        var reply = new Reply<ReconcileResult>();
+        coordinator.coordinator.reconcile(
+                CALLER,
+                new ReconcileRequest(
+                        new Membership(topic, member, Math.max(0, membership.generation())),
+                        "c",
+                        Optional.of(30_000),
+                        Optional.of(byPattern ? List.of() : List.of(topic)),
+                        Optional.of(byPattern ? topic + ".*" : ""),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(Set.of())),
+                reply);
+        return reply.future.thenApply(result -> {
+            membership = new Membership(topic, member, result.epoch());
+            return result;
+        });
     }
 
     /** Returns 0 if there is no offset. */

@@ -314,7 +314,7 @@ final class RebalancingGroup extends KafkaGroup {
             return false;
         }
         if (generation == 0) {
-            throw error(Reason.STALE_GENERATION, "has no generation: join it first");
+            throw error(Reason.NO_GENERATION, "has no generation: join it first");
         }
         renewSession(membership);
         if (!transactional) {
