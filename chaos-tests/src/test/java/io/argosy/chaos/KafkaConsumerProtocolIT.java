@@ -52,7 +52,7 @@ class KafkaConsumerProtocolIT {
     @AutoClose
     private static TestCluster cluster;
 
-    private static String servers;
+    private static String servers = "";
 
     @AutoClose
     private final Admin admin = Admin.create(Map.of("bootstrap.servers", servers));

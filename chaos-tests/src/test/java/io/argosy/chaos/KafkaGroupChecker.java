@@ -36,7 +36,7 @@ final class KafkaGroupChecker {
     synchronized void onAssigned(String member, int partition) {
         String previous = owners.put(partition, member);
         if (previous != null) {
-            violations.add("%s and %s both own partition %d".formatted(previous, member, partition));
+            violations.add("%s and %s both own partition %s".formatted(previous, member, partition));
         }
         unreadSinceAssignment.add(partition);
         assignmentCount++;
@@ -48,10 +48,10 @@ final class KafkaGroupChecker {
 
     synchronized void onReceived(String member, int partition, long offset, long value) {
         if (!member.equals(owners.get(partition))) {
-            violations.add("%s reads partition %d without owning it".formatted(member, partition));
+            violations.add("%s reads partition %s without owning it".formatted(member, partition));
         }
         if (offset != nextOffsets[partition] || value != offset) {
-            violations.add("%s received %d at %d@%d instead of %d"
+            violations.add("%s received %s at %s@%s instead of %s"
                     .formatted(member, value, partition, offset, nextOffsets[partition]));
         }
         if (unreadSinceAssignment.remove(partition)) {

@@ -166,7 +166,7 @@ final class ConsumerProtocolAdminScenarios {
         s.observe(
                 label + ", members",
                 described.members().stream()
-                        .map(member -> "%s has %d of %d"
+                        .map(member -> "%s has %s of %s"
                                 .formatted(
                                         member.memberId(), size(member.assignment()), size(member.targetAssignment())))
                         .toList());

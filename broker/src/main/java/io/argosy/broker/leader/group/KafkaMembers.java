@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.group;
 
-/** What the {@link ConsumerGroupRegistry} needs to know about the members of Kafka consumer groups. */
+/** The members of Kafka consumer groups, as the {@link ConsumerGroupRegistry} sees them. */
 public interface KafkaMembers {
 
     /** Returns whether a member subscribes to the topic. Thread-safe. */

@@ -22,7 +22,7 @@ public enum ReadState {
     AWAITING_RECONNECTION(RETRY, ADMIT, ADMIT, ADMIT),
     IDLE(ADMIT, ADMIT, ADMIT, ADMIT);
 
-    /** What happens to a consumer's request. */
+    /** The decision about a consumer's request. */
     public enum Verdict {
         ADMIT,
         /** The request is accepted, but gets no messages while the state lasts. */

@@ -75,8 +75,14 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     WriteGate deadLetterGate = Optional::empty;
     final ManualTimers timers = new ManualTimers();
+
+    /** Set with each {@link #consumeService}. */
+    @SuppressWarnings("NullAway.Init")
     ClientRegistry clients;
+
+    @SuppressWarnings("NullAway.Init")
     RemotingGroupCoordinator remoting;
+
     ConsumeService consumeService = consumeService();
 
     @AfterEach

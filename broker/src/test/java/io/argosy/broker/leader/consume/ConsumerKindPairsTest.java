@@ -20,6 +20,7 @@ import io.argosy.server.session.ClientKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.rocketmq.client.java.impl.Client;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -117,20 +118,20 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
             case REMOTING -> pull(PullMode.REMOTING_CONSUMER);
             case PULL -> pull(PullMode.CONSUMER);
             case LEASE ->
-                Map.of(
+                Objects.requireNonNull(Map.of(
                                 Code.OK,
                                 Result.READS,
                                 Code.MESSAGE_NOT_FOUND,
                                 Result.GETS_NOTHING,
                                 Code.FORBIDDEN,
                                 Result.REJECTED)
-                        .get(receiveOne().receiveStatusCode());
+                        .get(receiveOne().receiveStatusCode()));
         };
     }
 
     private Result join() {
         // An admitted member waits for the others to join again.
-        return Map.<Object, Result>of(
+        return Objects.requireNonNull(Map.<Object, Result>of(
                         OK,
                         Result.READS,
                         WAITING,
@@ -139,7 +140,7 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
                         Result.MUST_RETRY,
                         GroupError.Reason.INCOMPATIBLE_PROTOCOL,
                         Result.REJECTED)
-                .get(new Client("second").join().outcome);
+                .get(new Client("second").join().outcome));
     }
 
     private Result pull(PullMode mode) {

@@ -27,7 +27,7 @@ class PatternFeatureLevelTest extends ConsumerGroupFixture {
 
     private static final String CONDITION = "TAGS MATCHES 'a.#'";
 
-    private final ClientRegistry clients = new ClientRegistry(
+    private final ClientRegistry registry = new ClientRegistry(
             0,
             loop::nanoTime,
             new LeaderMemoryBudget(1 << 20).accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS),
@@ -35,7 +35,7 @@ class PatternFeatureLevelTest extends ConsumerGroupFixture {
 
     @Override
     public Optional<String> disabledReason(MessageFilter filter) {
-        return clients.disabledReason(filter);
+        return registry.disabledReason(filter);
     }
 
     @Test
@@ -44,19 +44,19 @@ class PatternFeatureLevelTest extends ConsumerGroupFixture {
         leader.commit(
                 new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.NORMAL));
         advanceTime(60);
-        clients.onActivity("c", ClientKind.PUSH_CONSUMER, "g");
-        clients.onSubscriptions("c", List.of(new TopicSubscription("orders", true, CONDITION)));
+        registry.onActivity("c", ClientKind.PUSH_CONSUMER, "g");
+        registry.onSubscriptions("c", List.of(new TopicSubscription("orders", true, CONDITION)));
 
         assertThat(receiveByPattern().receiveStatusCode()).isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
         assertThat(filters).contains(Set.of());
-        assertThat(clients.invalidFilters("g")).singleElement().asString().contains("needs feature level 18");
+        assertThat(registry.invalidFilters("g")).singleElement().asString().contains("needs feature level 18");
         assertThat(leader.groupTable.retainedFilters("g", 1)).isEmpty();
 
         leader.commit(new RaiseFeatureLevel(1, Feature.TAG_PATTERNS.level()));
         receiveByPattern();
         advanceTime(4);
 
-        assertThat(clients.invalidFilters("g")).isEmpty();
+        assertThat(registry.invalidFilters("g")).isEmpty();
         assertThat(leader.groupTable.retainedFilters("g", 1))
                 .singleElement()
                 .asString()
@@ -64,7 +64,7 @@ class PatternFeatureLevelTest extends ConsumerGroupFixture {
     }
 
     private Sink receiveByPattern() {
-        filters = clients.filters("g", "orders");
+        filters = registry.filters("g", "orders");
         var filter = FilterExpression.newBuilder().setType(FilterType.SQL).setExpression(CONDITION);
         return receiveFrom(
                 "orders",

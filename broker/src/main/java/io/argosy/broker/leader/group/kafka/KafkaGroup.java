@@ -11,6 +11,7 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,20 @@ abstract sealed class KafkaGroup permits RebalancingGroup, ReconcilingGroup {
     abstract boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional);
 
     abstract void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion);
+
+    /** Returns the error that the action throws for each member, if any. */
+    static List<Optional<GroupError>> tryEach(List<MemberName> members, Consumer<MemberName> action) {
+        List<Optional<GroupError>> errors = new ArrayList<>();
+        for (MemberName member : members) {
+            try {
+                action.accept(member);
+                errors.add(Optional.empty());
+            } catch (GroupError error) {
+                errors.add(Optional.of(error));
+            }
+        }
+        return errors;
+    }
 
     /** Returns a thread-safe view of the topics that the members subscribe to. */
     Set<String> topics() {

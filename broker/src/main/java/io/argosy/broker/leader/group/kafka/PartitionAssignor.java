@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
@@ -112,7 +113,7 @@ enum PartitionAssignor {
      * Moves partitions from the largest share to the smallest that can take one, until each share has once had none to give.
      * Every move lowers the sum of the squared sizes, so repeated calls end.
      */
-    private static boolean evenOut(TreeSet<Share> bySize) {
+    private static boolean evenOut(NavigableSet<Share> bySize) {
         boolean moved = false;
         for (TreeSet<Share> donors = new TreeSet<>(bySize); !donors.isEmpty(); ) {
             Share donor = donors.last();

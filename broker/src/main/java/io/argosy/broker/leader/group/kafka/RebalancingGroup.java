@@ -21,7 +21,6 @@ import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Phase;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.GroupGeneration.Protocol;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -325,19 +324,13 @@ final class RebalancingGroup extends KafkaGroup {
 
     @Override
     void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion) {
-        List<Optional<GroupError>> errors = new ArrayList<>();
-        for (MemberName claimed : leaving) {
-            try {
-                if (!removeCandidate(claimed.memberId())) {
-                    MemberSession byInstance =
-                            claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
-                    remove(byInstance == null ? requireMember(claimed) : byInstance, false);
-                }
-                errors.add(Optional.empty());
-            } catch (GroupError error) {
-                errors.add(Optional.of(error));
+        List<Optional<GroupError>> errors = tryEach(leaving, claimed -> {
+            if (!removeCandidate(claimed.memberId())) {
+                MemberSession byInstance =
+                        claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
+                remove(byInstance == null ? requireMember(claimed) : byInstance, false);
             }
-        }
+        });
         advance();
         writer.completeWhenStored(completion, errors);
     }

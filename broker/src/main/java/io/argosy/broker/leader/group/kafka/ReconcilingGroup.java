@@ -23,7 +23,6 @@ import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.MemberState;
 import io.argosy.broker.state.group.MemberState.Partition;
 import io.argosy.broker.state.group.MemberState.Subscription;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -442,17 +441,11 @@ final class ReconcilingGroup extends KafkaGroup {
 
     @Override
     void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion) {
-        List<Optional<GroupError>> errors = new ArrayList<>();
-        for (MemberName claimed : leaving) {
-            try {
-                ReconcilingSession byInstance =
-                        claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
-                remove(byInstance == null ? requireMember(claimed) : byInstance, false);
-                errors.add(Optional.empty());
-            } catch (GroupError error) {
-                errors.add(Optional.of(error));
-            }
-        }
+        List<Optional<GroupError>> errors = tryEach(leaving, claimed -> {
+            ReconcilingSession byInstance =
+                    claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
+            remove(byInstance == null ? requireMember(claimed) : byInstance, false);
+        });
         writer.completeWhenStored(completion, errors);
     }
 
