@@ -61,7 +61,8 @@ class HistoryCheckerSeedsTest {
         157_854_552,
         154_965_896,
         1_861,
-        1_370
+        1_370,
+        157_853_469
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
