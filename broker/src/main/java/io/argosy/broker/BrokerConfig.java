@@ -11,6 +11,7 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.tls.ServerTlsConfig;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -224,7 +225,23 @@ public record BrokerConfig(
                 dataDir,
                 raft.timing(),
                 raft.limits(),
-                raft.storage());
+                storageThatFitsTheDisk());
+    }
+
+    /** Without {@code raft.maxBytes}, the disk is the storage limit, so it caps the segment size in the same way. */
+    private RaftConfig.StorageConfig storageThatFitsTheDisk() {
+        Path existing = dataDir.toAbsolutePath();
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = Objects.requireNonNull(existing.getParent());
+        }
+        // An unknown size is 0, which caps nothing.
+        long diskBytes = existing.toFile().getTotalSpace();
+        RaftConfig.StorageConfig wanted = raft.storage();
+        return new RaftConfig.StorageConfig(
+                wanted.flush(),
+                BrokerConfigKeys.segmentBytes(wanted.segmentBytes(), diskBytes),
+                wanted.maxBytes(),
+                wanted.scrub());
     }
 
     /** Returns a peer's address unresolved, so that its host name is resolved again for each connection. */

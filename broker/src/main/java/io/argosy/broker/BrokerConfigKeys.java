@@ -219,7 +219,7 @@ final class BrokerConfigKeys {
             "raft.segmentSize",
             ConfigValueType.bytes(MIB, 2 * GIB - MIB),
             DEFAULT_STORAGE_CONFIG.segmentBytes(),
-            "Size of a log segment file; at most 1/32 of raft.maxBytes. Disk space is freed one"
+            "Size of a log segment file; at most 1/32 of raft.maxBytes and of the disk. Disk space is freed one"
                     + " segment at a time");
     static final ConfigKey<Long> RAFT_MAX_BYTES = ConfigKey.of(
             "raft.maxBytes",

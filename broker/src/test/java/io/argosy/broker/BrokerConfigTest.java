@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class BrokerConfigTest {
 
@@ -124,6 +125,20 @@ final class BrokerConfigTest {
                 .load(BrokerConfigKeys.ALL));
 
         assertThat(environment.replicas()).isEqualTo(file.replicas());
+    }
+
+    @Test
+    void segmentIsASmallPartOfTheDiskEvenWithoutAStorageLimit(@TempDir Path directory) throws IOException {
+        long diskBytes = Files.getFileStore(directory).getTotalSpace();
+        BrokerConfig config = config(MINIMAL_YAML, "dataDir=" + directory.resolve("not/created/yet"));
+        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, diskBytes / 2, 0);
+
+        RaftConfig raft = config.withRaft(new BrokerConfig.Raft(
+                        config.raft().timing(), config.raft().limits(), storage))
+                .raftConfig();
+
+        // Some file systems change their size slightly as they fill.
+        assertThat(raft.storage().segmentBytes()).isBetween(diskBytes / 33, diskBytes / 31);
     }
 
     @Test
