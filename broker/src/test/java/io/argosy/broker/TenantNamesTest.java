@@ -219,23 +219,23 @@ final class TenantNamesTest {
 
     @Test
     @LongRun
-    void noResponseLeaksTheTopicThatBlocksLogTrimming() throws Exception {
+    void noResponseLeaksTheTopicThatFillsTheStorage() throws Exception {
         for (int i = 0; i < 80; i++) {
             assertThat(sendLargeMessage("bank%payments.bank").code()).isZero();
         }
         setRejectWhenFull("bank%payments.bank");
-        // The backlog of 20 MiB is more than a broker with this limit saves outside the log.
+        // The backlog of 20 MiB may not be deleted, and exceeds the lower limit.
         server.writeConfig("raft.maxBytes: 16MiB");
         assertOk(server.adminChannel()
                 .reload(ReloadRequest.newBuilder().setMayDelete(true).build())
                 .getStatus());
-        sendUntilError("shop%orders", "block the trim");
+        sendUntilError("shop%orders", "messages to all topics are rejected");
         assertOnlyOperatorsSeeOtherTenant();
 
         List<Exchange> exchanges = runAllCalls();
 
         assertThat(findLeakedNames(exchanges)).isEmpty();
-        assertResponsesContain(exchanges, "block the trim");
+        assertResponsesContain(exchanges, "messages to all topics are rejected");
     }
 
     private void assertOnlyOperatorsSeeOtherTenant() throws Exception {

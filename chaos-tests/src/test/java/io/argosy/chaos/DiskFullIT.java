@@ -21,20 +21,18 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A full log rejects new messages without storing them, and still serves consumers. */
+/** A full storage rejects new messages without storing them, and still serves consumers. */
 @LongRun
 class DiskFullIT {
 
     private static final String TOPIC = "disk-full";
     private static final int BODY_BYTES = 64 << 10;
 
-    /** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
-    private static final String TRIM_BLOCKING_TOPIC = "blocks-the-trim";
+    /** The unread messages of this topic may not be deleted. */
+    private static final String BACKLOG_TOPIC = "undeletable";
 
-    /** 10 MiB. With the second backlog, this exceeds the 16 MiB that the broker saves for {@code refuse} topics. */
-    private static final int TRIM_BLOCKING_MESSAGES = 160;
-
-    private static final int SECOND_BACKLOG_MESSAGES = 104;
+    /** 15 MiB, which is within the topic's share of the first limit, and above 90% of the second. */
+    private static final int BACKLOG_MESSAGES = 240;
 
     @AutoClose
     private static TestCluster cluster;
@@ -43,47 +41,40 @@ class DiskFullIT {
 
     @BeforeAll
     static void startCluster() {
-        cluster = TestCluster.start(
-                "disk-full", Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "16MiB"));
+        cluster = TestCluster.start("disk-full", Map.of("ARGOSY_RAFT_MAX_BYTES", "32MiB"));
     }
 
     @Test
-    void fullLogRejectsSendsButServesConsumersUntilSpaceIsFreed() {
-        cluster.runCli("topic", "create", TRIM_BLOCKING_TOPIC, "--queues", "1");
-        List<String> blocking = IntStream.range(0, TRIM_BLOCKING_MESSAGES)
-                .mapToObj(i -> "B" + i)
-                .toList();
-        List<String> acknowledged = new ArrayList<>();
-        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
-            // Only the messages that a consumer group has yet to read block the trim.
-            assertThat(send(client, TRIM_BLOCKING_TOPIC, "first").getCode()).isEqualTo(Code.OK);
-            assertThat(consumeUpTo(TRIM_BLOCKING_TOPIC, "first")).containsExactly("first");
-            blocking.forEach(id ->
-                    assertThat(send(client, TRIM_BLOCKING_TOPIC, id).getCode()).isEqualTo(Code.OK));
+    void fullStorageRejectsSendsButServesConsumersUntilSpaceIsFreed() {
+        cluster.runCli("topic", "create", BACKLOG_TOPIC, "--queues", "1", "--when-full", "refuse");
+        List<String> backlog =
+                IntStream.range(0, BACKLOG_MESSAGES).mapToObj(i -> "B" + i).toList();
+        List<String> acknowledged = new ArrayList<>(List.of("before"));
+        try (RawGrpcClient client = connectToLeader()) {
+            assertThat(send(client, TOPIC, "before").getCode()).isEqualTo(Code.OK);
+            backlog.forEach(
+                    id -> assertThat(send(client, BACKLOG_TOPIC, id).getCode()).isEqualTo(Code.OK));
+        }
 
-            // A refuse topic would have rejected these sends at its share, so the policy is set afterwards.
-            cluster.runCli("topic", "alter", TRIM_BLOCKING_TOPIC, "--when-full", "refuse");
-            fillTopic(client, "turns-the-log-over", 400);
-            fillTopic(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
-            cluster.runCli("topic", "alter", "second-backlog", "--when-full", "refuse");
+        // A refuse topic stops at its share, so it fills the storage only if the limit is lowered.
+        cluster.stop();
+        cluster.withEnvironment(Map.of("ARGOSY_RAFT_MAX_BYTES", "16MiB")).start();
 
-            // Sends are also rejected while a trim is merely late. They resume until the trim is blocked.
-            String reason = await().until(
-                            () -> sendUntilRejected(client, acknowledged), text -> text.contains("--when-full refuse"));
-            assertThat(reason).contains("log full", "raft.maxBytes").doesNotContain(TRIM_BLOCKING_TOPIC);
+        try (RawGrpcClient client = connectToLeader()) {
+            assertThat(sendUntilRejected(client, acknowledged))
+                    .contains("log full", "raft.maxBytes")
+                    .doesNotContain(BACKLOG_TOPIC);
             assertThat(ids(client)).isEqualTo(acknowledged);
             assertThat(consumeUpTo(TOPIC, lastId(acknowledged))).isEqualTo(acknowledged);
+            assertThat(send(client, TOPIC, "still-full").getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
 
-            assertThat(consumeUpTo(TRIM_BLOCKING_TOPIC, lastId(blocking))).isEqualTo(blocking);
+            assertThat(consumeUpTo(BACKLOG_TOPIC, lastId(backlog))).isEqualTo(backlog);
             await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
         }
     }
 
-    private static void fillTopic(RawGrpcClient client, String topic, int messages) {
-        for (int i = 0; i < messages; i++) {
-            String id = topic + i;
-            await().pollDelay(Duration.ZERO).until(() -> send(client, topic, id).getCode() == Code.OK);
-        }
+    private static RawGrpcClient connectToLeader() {
+        return new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender");
     }
 
     private static String lastId(List<String> ids) {
