@@ -755,14 +755,14 @@ class PlantedBugDetectionTest {
                         "state/group/DeletionCounts.java",
                         "if (!delivered) {",
                         "if (!delivered && !(change instanceof ProgressChange.Advanced)) {",
-                        70),
+                        34),
                 new Fault(
                         Rule.COUNTED,
                         "a restart or a snapshot loses the counts",
                         "state/group/DeletionCounts.java",
                         "writes.drainTo(batch);",
                         "writes.clear();",
-                        76),
+                        89_676),
                 new Fault(
                         Rule.NOT_BLOCKED,
                         "a topic with a reserve blocks the trim instead of being saved",
