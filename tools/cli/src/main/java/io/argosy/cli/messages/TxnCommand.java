@@ -116,7 +116,7 @@ public final class TxnCommand extends ParentCommand {
                 "Its records are never delivered, its consumer offsets are discarded, and the producer gets an error."
                         + " If a Flink checkpoint includes the transaction, Flink does not send the records again."
             },
-            footer = "argosy txn abort billing-1 --yes")
+            footer = "argosy txn abort billing-1 --begin-index 4711 --yes")
     static final class Abort extends ClusterChangeCommand {
         @Parameters(
                 paramLabel = "TRANSACTIONAL_ID",
