@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -134,6 +135,14 @@ final class KafkaMetadataTest {
                     .isEqualTo(after.isrNodes())
                     .contains(after.leaderId());
         });
+        // librdkafka needs failed connections to the dead replica to find the new coordinator.
+        client.call(
+                new ApiVersionsRequestData().setClientSoftwareName("librdkafka").setClientSoftwareVersion("2"), 3);
+        assertThat(metadata(request, 12).brokers().size()).isEqualTo(3);
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(
+                        () -> assertThat(metadata(request, 12).brokers().size()).isEqualTo(2));
+
         cluster.startBroker(leader);
         await().untilAsserted(
                         () -> assertThat(metadata(request, 12).brokers().size()).isEqualTo(3));

@@ -124,6 +124,11 @@ final class KafkaCall<R> {
         return context.userAgent();
     }
 
+    /** Returns whether a {@link #clientSoftware} is librdkafka or one of its bindings. */
+    static boolean isLibrdkafka(String software) {
+        return software.contains("rdkafka") || software.startsWith("confluent-kafka");
+    }
+
     /** Must be called on the network thread. */
     void setClientSoftware(String name, String softwareVersion) {
         owner.softwareName = KafkaRequestReporter.printable(name, NAME_CHARS_MAX);

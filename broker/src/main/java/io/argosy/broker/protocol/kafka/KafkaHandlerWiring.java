@@ -84,7 +84,8 @@ public final class KafkaHandlerWiring {
         SaslHandler sasl = new SaslHandler();
         handlers.add(SaslHandshake.API, sasl::handshake);
         handlers.add(SaslAuthenticate.API, sasl::authenticate);
-        MetadataHandler metadata = new MetadataHandler(cluster, operations);
+        MetadataHandler metadata =
+                new MetadataHandler(cluster, operations, new RecentFailover(leadership, timers::nanoTime));
         handlers.add(Metadata.API, metadata::describeTopics);
         handlers.add(DescribeCluster.API, metadata::describeCluster);
         handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster, api.producerTransactions()));

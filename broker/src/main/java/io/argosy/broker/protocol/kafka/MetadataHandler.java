@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Handles Metadata and DescribeCluster. A Raft leader leads all partitions of a topic. Each broker group names its own as the controller. */
-record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operations) {
+record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operations, RecentFailover failover) {
     private static final String CLUSTER_ID = "argosy";
     static final UUID NO_TOPIC_ID = new UUID(0, 0);
     private static final int NO_LEADER = -1;
@@ -86,7 +86,10 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                                 Resource.TOPIC,
                                 topic.name().orElse(""))))
                 .toList();
-        List<Metadata.Broker> brokers = cluster.liveNodesOfAllBrokerGroups().stream()
+        boolean listsOffline = KafkaCall.isLibrdkafka(call.clientSoftware()) && failover.isActive();
+        List<Metadata.Broker> brokers = Stream.concat(
+                        cluster.liveNodesOfAllBrokerGroups().stream(),
+                        cluster.offlineNodes().stream().filter(node -> listsOffline))
                 .map(node -> new Metadata.Broker(node.id(), node.host(), node.port(), null))
                 .toList();
         return new Metadata.Response(

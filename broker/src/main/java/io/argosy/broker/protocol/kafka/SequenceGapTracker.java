@@ -46,7 +46,7 @@ final class SequenceGapTracker {
 
         Sender(String user, String software) {
             this.userHash = user.hashCode();
-            this.isLibrdkafka = software.contains("rdkafka") || software.startsWith("confluent-kafka");
+            this.isLibrdkafka = KafkaCall.isLibrdkafka(software);
         }
     }
 
