@@ -137,7 +137,7 @@ print_status() { printf '==> [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60))
 stage() {
   local name=$1 log=$logs/$1.log
   shift
-  if mvn "${options[@]}" "$@" 2>&1 </dev/null | tee "$log" | progress && ! grep -q '^\[ERROR\]' "$log"; then
+  if nice -n "${niceness:-0}" mvn "${options[@]}" "$@" 2>&1 </dev/null | tee "$log" | progress && ! grep -q '^\[ERROR\]' "$log"; then
     touch "$logs/$name.passed"
     print_status "$name: passed"
   else
@@ -210,12 +210,13 @@ finish() {
   exit 0
 }
 
+# Shorter suites get a lower priority, so that the longest does not run alone at the end while the other cores are idle.
 run_ordinary_tests() {
   print_status "testing"
-  suite unit-tests unit &
   suite server-tests servers &
-  suite embedded-tests embedded &
-  { create_class_archive; suite process-tests processes; } &
+  niceness=1 suite embedded-tests embedded &
+  niceness=2 suite unit-tests unit &
+  { create_class_archive; niceness=2 suite process-tests processes; } &
   await unit-tests server-tests embedded-tests process-tests
   report report || failed+=" report"
 }
