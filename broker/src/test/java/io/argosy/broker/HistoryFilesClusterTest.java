@@ -54,8 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class HistoryFilesClusterTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final long LIMIT_BYTES = LongRun.ENABLED ? 256L << 20 : 32 << 20;
-    private static final long FLOOD_BYTES = LongRun.ENABLED ? 5L << 30 : LIMIT_BYTES;
+    private static final long LIMIT_BYTES = 256L << 20;
+    private static final long FLOOD_BYTES = 5L << 30;
     private static final int QUEUES = 4;
     private static final int BODY_BYTES = 32 << 10;
     private static final int MESSAGE_COUNT = (int) (LIMIT_BYTES * 100 / 256 / BODY_BYTES);
@@ -74,6 +74,7 @@ final class HistoryFilesClusterTest {
     private Path directory;
 
     @Test
+    @LongRun
     void everyClientReadsTheSameMessagesAfterAFloodAndAfterRepairs() throws Exception {
         var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, LIMIT_BYTES / 32, LIMIT_BYTES);
         var limits = RaftConfig.ReplicationLimits.DEFAULT;

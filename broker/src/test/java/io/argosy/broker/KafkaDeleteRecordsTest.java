@@ -12,6 +12,7 @@ import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.PlanTruncationRequest;
 import io.argosy.proto.v1.PlanTruncationResponse;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -184,6 +185,7 @@ final class KafkaDeleteRecordsTest {
     }
 
     @Test
+    @LongRun
     void purgesOfARepartitionTopicEvictNoOtherAuditEvent() throws Exception {
         lowWatermarkAfter(topicWithTenRecords("important"), 1);
         kafka.create("app-repartition", 1).get();

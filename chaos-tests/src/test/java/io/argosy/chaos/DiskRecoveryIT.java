@@ -9,6 +9,7 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The short form of {@link BitFlipIT} and {@link MembershipIT}. It replaces a replica, so it is the last user of the shared cluster. */
+/** Recovers two disks of one broker group. It replaces a replica, so it is the last user of the shared cluster. */
 @ExtendWith(SharedCluster.class)
 @Order(Integer.MAX_VALUE)
 class DiskRecoveryIT {
@@ -37,6 +38,7 @@ class DiskRecoveryIT {
             .toList();
 
     @Test
+    @LongRun
     void corruptLogIsRepairedAndAWipedFollowerIsReplaced(TestCluster cluster) throws IOException {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         try (ArgosyClient client = cluster.newClient();

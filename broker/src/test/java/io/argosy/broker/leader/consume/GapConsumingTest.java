@@ -28,6 +28,7 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,7 +148,7 @@ class GapConsumingTest extends ConsumerGroupFixture {
         send("held");
         Message held = receive(1).messages().get(0);
         for (String id : List.of("middle", "last")) {
-            GapFixture.appendOffsets(leader, TOPIC, 20_000_000);
+            GapFixture.appendOffsets(leader, TOPIC, LongRun.ENABLED ? 20_000_000 : 2_500_000);
             send(id);
         }
         remove(offset -> false);
