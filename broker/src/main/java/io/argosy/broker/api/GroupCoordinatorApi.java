@@ -29,6 +29,12 @@ public interface GroupCoordinatorApi {
     /** The limit on the subscriptions and assignments of one consumer group. */
     int GROUP_BYTES_MAX = 4 << 20;
 
+    /** A member ID that the coordinator chooses starts with this much of the client ID or the instance ID, at most. */
+    int ID_PREFIX_CHARS_MAX = 255;
+
+    /** The prefix is followed by a hyphen and a UUID, which take 37 characters. The rest is spare. */
+    int MEMBER_ID_CHARS_MAX = ID_PREFIX_CHARS_MAX + 45;
+
     /** Joins a generation. If that needs a rebalance, completes when the other members have joined or timed out. */
     void join(CallContext context, JoinRequest request, GroupCompletion<JoinResult> completion);
 

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -96,13 +97,36 @@ public final class ConsumerGroupRegistry {
      * @throws BrokerError if another consumer is rejected, or if the consumer must try again
      */
     public void admit(Caller caller, ConsumerKind kind, String group, Collection<String> topics) {
+        admit(caller, kind, group, topics, (topic, error) -> {
+            throw error;
+        });
+    }
+
+    /** Like {@link #admit}, but admits a Kafka consumer to as many topics as possible, and returns why it may not read the others. */
+    public Map<String, String> admitKafkaWherePossible(Caller caller, String group, Collection<String> topics) {
+        Map<String, String> reasons = new HashMap<>();
+        admit(
+                caller,
+                ConsumerKind.KAFKA,
+                group,
+                topics,
+                (topic, error) -> reasons.put(topic, String.valueOf(error.getMessage())));
+        return reasons;
+    }
+
+    private void admit(
+            Caller caller,
+            ConsumerKind kind,
+            String group,
+            Collection<String> topics,
+            BiConsumer<String, RuntimeException> onRejected) {
         Readers readers = new Readers(group);
         boolean takesIdleTopic = false;
         for (String topic : topics) {
             ReadState state = readers.stateFor(kind, topic);
             Verdict verdict = state.verdictFor(kind);
             if (verdict == Verdict.REJECT || verdict == Verdict.RETRY) {
-                throw rejection(caller, state, group, topic);
+                onRejected.accept(topic, rejection(caller, state, group, topic));
             }
             takesIdleTopic |= state == ReadState.IDLE;
         }

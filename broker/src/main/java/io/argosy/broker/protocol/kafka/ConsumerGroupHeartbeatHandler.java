@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.kafka;
 
 import static io.argosy.broker.api.GroupCoordinatorApi.JOIN_EPOCH;
+import static io.argosy.broker.api.GroupCoordinatorApi.MEMBER_ID_CHARS_MAX;
 import static io.argosy.broker.api.GroupCoordinatorApi.RESTART_EPOCH;
 
 import io.argosy.broker.api.BoundedPattern;
@@ -30,7 +31,7 @@ record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements
     private static final int UNCHANGED_TIMEOUT = -1;
 
     /** Member IDs appear in logs and in the list of clients. */
-    private static final Pattern MEMBER_ID = Pattern.compile("[ -~]{1,300}");
+    private static final Pattern MEMBER_ID = Pattern.compile("[ -~]{1," + MEMBER_ID_CHARS_MAX + "}");
 
     @Override
     public void handle(Request request, KafkaCall<Response> call) {
@@ -63,7 +64,7 @@ record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements
             return Optional.of("the consumer group, the instance ID and the rack must not be empty");
         }
         if (!asksForId && !MEMBER_ID.matcher(request.memberId()).matches()) {
-            return Optional.of("the member ID must have 1 to 300 printable ASCII characters");
+            return Optional.of("the member ID must have 1 to " + MEMBER_ID_CHARS_MAX + " printable ASCII characters");
         }
         if (epoch < RESTART_EPOCH || (epoch == RESTART_EPOCH && request.instanceId() == null)) {
             return Optional.of("the member epoch must be at least -1, or -2 with an instance ID");

@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
@@ -93,7 +94,12 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
         LeaderMemoryAssertions.assertAllFreed(memory);
     }
 
+    Optional<BrokerGroupCluster> newCluster() {
+        return Optional.empty();
+    }
+
     ConsumeService consumeService() {
+        var cluster = newCluster();
         var topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
         clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
         remoting = new RemotingGroupCoordinator(topicAccess, leadershipOf(leader), timers);
@@ -125,7 +131,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         remoting.registry(),
                         () -> deadLetterGate,
                         topic -> List.of(),
-                        Optional::empty),
+                        () -> cluster),
                 ConsumeConfig.DEFAULT,
                 QueueMessageSource.of(
                         leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.queues())),

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.GroupCoordinatorApi.MemberName;
@@ -10,14 +11,19 @@ import io.argosy.broker.api.GroupCoordinatorApi.ReconcileRequest;
 import io.argosy.broker.api.GroupCoordinatorApi.ReconcileResult;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
+import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.MemberState.Partition;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,6 +31,28 @@ import java.util.stream.Stream;
 class ConsumerProtocolFixture extends GroupCoordinatorFixture {
 
     static final int CONSUMER_SESSION_SECONDS = 45;
+
+    /** Topic IDs are derived from the UUID of the broker group, which is alone here. */
+    @Override
+    Optional<BrokerGroupCluster> newCluster() {
+        return Optional.of(new BrokerGroupCluster(new BrokerGroupCluster.Dependencies(
+                () -> fail("a single broker group needs no route"),
+                () -> Optional.of(new UUID(1, 1)),
+                List::of,
+                unused(BrokerGroupNetwork.class),
+                leader.state,
+                leader.proposer,
+                this,
+                unused(MetadataLeader.class),
+                loop,
+                timers,
+                loop)));
+    }
+
+    private static <T> T unused(Class<T> type) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> fail("called " + method)));
+    }
 
     void createTopic(String name, int queueCount) {
         leader.commit(new CreateTopic(1, name, queueCount, Duration.ofDays(3)));

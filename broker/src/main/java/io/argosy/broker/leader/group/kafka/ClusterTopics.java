@@ -2,20 +2,20 @@ package io.argosy.broker.leader.group.kafka;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
-import io.argosy.broker.api.GroupError;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.group.ConsumerGroupRegistry;
 import io.argosy.broker.leader.leases.LeaseContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Gives the {@link TargetPlanner} of one consumer group the topics of all broker groups.
@@ -26,15 +26,11 @@ record ClusterTopics(
         String group,
         LeaseContext context,
         GroupOffsets offsets,
-        LocalOffsetService local,
-        Supplier<Optional<OffsetForwarder>> forwarder)
-        implements TargetPlanner.Topics {
+        ConsumerGroupRegistry registry,
+        Supplier<Optional<OffsetForwarder>> forwarder) {
 
-    /** Without a cluster, no client learns topic IDs in another way. */
-    private static final Optional<UUID> NO_CLUSTER = Optional.of(new UUID(0, 0));
-
-    @Override
-    public CompletableFuture<ClusterView> view(boolean fresh) {
+    /** @param fresh whether the other broker groups must have reported after this call */
+    CompletableFuture<ClusterView> view(boolean fresh) {
         return offsets.cluster()
                 .get()
                 .filter(cluster -> fresh)
@@ -42,17 +38,19 @@ record ClusterTopics(
                 .orElseGet(() -> CompletableFuture.completedFuture(offsets.clusterView()));
     }
 
-    @Override
-    public SubscriptionResolver resolver() {
+    SubscriptionResolver resolver() {
         return new SubscriptionResolver(
                 context.topics(),
                 offsets.access().authorizer(),
-                offsets.cluster().get().map(BrokerGroupCluster::ownUuid).orElse(NO_CLUSTER),
+                offsets.cluster().get().flatMap(BrokerGroupCluster::ownUuid),
                 context.workers());
     }
 
-    @Override
-    public void admit(Map<String, Caller> subscriberByTopic, Consumer<Map<String, String>> listener) {
+    /**
+     * Tells the listener, on the event loop, which topics the consumer group may not start to read, and why. The others are free
+     * only until the listener returns.
+     */
+    void admit(Map<String, Caller> subscriberByTopic, Consumer<Map<String, String>> listener) {
         Map<String, String> rejected = new ConcurrentHashMap<>();
         List<CompletableFuture<?>> checks = new ArrayList<>();
         subscriberByTopic.forEach((topic, caller) -> forwarder
@@ -67,23 +65,20 @@ record ClusterTopics(
                             subscriberByTopic.forEach((topic, caller) -> topicsByCaller
                                     .computeIfAbsent(caller, absent -> new ArrayList<>())
                                     .add(topic));
-                            topicsByCaller.forEach((caller, topics) -> admitHere(caller, topics, rejected));
+                            topicsByCaller.forEach((caller, topics) -> rejected.putAll(admitHere(caller, topics)));
                             listener.accept(rejected);
                         },
                         context.loop()::execute);
     }
 
-    /** Each admission searches all clients, so the topics are divided only to find the rejected ones. */
-    private void admitHere(Caller caller, List<String> topics, Map<String, String> rejected) {
+    /** A user who may no longer use the consumer group gets none of the topics. */
+    private Map<String, String> admitHere(Caller caller, List<String> topics) {
         try {
-            local.admitTopics(caller, group, topics);
-        } catch (BrokerError | GroupError cause) {
-            if (topics.size() == 1) {
-                rejected.put(topics.get(0), String.valueOf(cause.getMessage()));
-            } else {
-                admitHere(caller, topics.subList(0, topics.size() / 2), rejected);
-                admitHere(caller, topics.subList(topics.size() / 2, topics.size()), rejected);
-            }
+            offsets.access().authorizeValidGroup(caller, group);
+        } catch (BrokerError error) {
+            return topics.stream()
+                    .collect(Collectors.toMap(topic -> topic, topic -> String.valueOf(error.getMessage())));
         }
+        return registry.admitKafkaWherePossible(caller, group, topics);
     }
 }

@@ -65,7 +65,6 @@ import org.jspecify.annotations.Nullable;
  * connects these to the log. Requests that concern topics go to the broker group that hosts them.
  */
 public final class GroupCoordinator implements GroupCoordinatorApi {
-    private static final int ID_PREFIX_CHARS_MAX = 255;
 
     /** Member IDs appear in logs and in a {@link ClientKey}. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
@@ -74,7 +73,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     private final LeaseContext context;
     private final GroupOffsets groupOffsets;
     private final KafkaMembership members;
-    private final Map<String, KafkaGroup> groups;
+    private final Map<String, KafkaGroup<?>> groups;
     private final ConsumerGroupRegistry registry;
     private final LocalOffsetService local;
     private final OffsetHost host;
@@ -176,8 +175,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             String name,
             List<String> topics,
             GroupCompletion<?> completion,
-            Consumer<KafkaGroup> action) {
-        Consumer<KafkaGroup> admitHere = group -> {
+            Consumer<KafkaGroup<?>> action) {
+        Consumer<KafkaGroup<?>> admitHere = group -> {
             local.admitTopics(caller, name, topics);
             action.accept(group);
         };
@@ -196,8 +195,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     /** Changes the protocol of a consumer group for a member that joins, unless the other protocol has members. */
-    private <G extends KafkaGroup> G switchTo(
-            Class<G> protocol, KafkaGroup current, BiFunction<String, GroupGeneration, G> factory) {
+    private <G extends KafkaGroup<?>> G switchTo(
+            Class<G> protocol, KafkaGroup<?> current, BiFunction<String, GroupGeneration, G> factory) {
         if (protocol.isInstance(current)) {
             return protocol.cast(current);
         }
@@ -213,7 +212,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     /** Returns the consumer group for a request that only its members may send. */
-    private <G extends KafkaGroup> G requireProtocol(Class<G> protocol, KafkaGroup group) {
+    private <G extends KafkaGroup<?>> G requireProtocol(Class<G> protocol, KafkaGroup<?> group) {
         if (!protocol.isInstance(group)) {
             throw group.unknownMember();
         }
@@ -224,7 +223,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     public void reconcile(CallContext caller, ReconcileRequest request, GroupCompletion<ReconcileResult> completion) {
         Membership membership = request.membership();
         boolean joins = membership.generation() == JOIN_EPOCH;
-        Consumer<KafkaGroup> heartbeat = group -> (joins
+        Consumer<KafkaGroup<?>> heartbeat = group -> (joins
                         ? switchTo(ReconcilingGroup.class, group, this::newReconcilingGroup)
                         : requireProtocol(ReconcilingGroup.class, group))
                 .heartbeat(caller, request, completion);
@@ -327,7 +326,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
 
     /** Throws unless the caller may commit, and returns its member ID if it is a member. */
     private Optional<String> admitCommitter(
-            Caller caller, Membership claimed, KafkaGroup group, Set<QueueName> queues, boolean transactional) {
+            Caller caller, Membership claimed, KafkaGroup<?> group, Set<QueueName> queues, boolean transactional) {
         checkUndoneMember(caller, claimed, group);
         return group.admitCommit(claimed, queues, transactional)
                 ? Optional.of(claimed.member().memberId())
@@ -382,7 +381,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             names.map(Set::stream)
                     .orElseGet(() -> Stream.concat(context.groupTable().groups().stream(), groups.keySet().stream()))
                     .forEach(name -> {
-                        KafkaGroup active = groups.get(name);
+                        KafkaGroup<?> active = groups.get(name);
                         if (active != null && active.isInUse()) {
                             found.put(name, active.description());
                         } else if (context.groupTable().exists(name)) {
@@ -415,12 +414,12 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         public void onCancel(Runnable action) {}
     }
 
-    private void serve(Caller caller, String name, GroupCompletion<?> completion, Consumer<KafkaGroup> action) {
+    private void serve(Caller caller, String name, GroupCompletion<?> completion, Consumer<KafkaGroup<?>> action) {
         serve(caller, Action.SUBSCRIBE, name, completion, action);
     }
 
     private void serve(
-            Caller caller, Action needed, String name, GroupCompletion<?> completion, Consumer<KafkaGroup> action) {
+            Caller caller, Action needed, String name, GroupCompletion<?> completion, Consumer<KafkaGroup<?>> action) {
         progress.runAsLeader(completion, () -> {
             syncLeadership();
             if (epoch == NO_EPOCH) {
@@ -441,7 +440,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     /** Records a member that a restore has removed, and rejects its later requests without a generation. */
-    private void checkUndoneMember(Caller caller, Membership claimed, KafkaGroup group) {
+    private void checkUndoneMember(Caller caller, Membership claimed, KafkaGroup<?> group) {
         // The restore of another broker group raises the coordinator epoch.
         if (epoch == BrokerGroupDirectory.FIRST_EPOCH
                 && groupOffsets.restorePoints().firstIndexAfter(0).isEmpty()) {
@@ -455,7 +454,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         }
     }
 
-    private KafkaGroup load(String name) {
+    private KafkaGroup<?> load(String name) {
         GroupGeneration stored = context.groupTable().generation(name);
         return stored.isAssignedByBroker() ? newReconcilingGroup(name, stored) : newRebalancingGroup(name, stored);
     }
@@ -465,7 +464,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     private ReconcilingGroup newReconcilingGroup(String name, GroupGeneration stored) {
-        var topics = new ClusterTopics(name, context, groupOffsets, local, this::forwarder);
+        var topics = new ClusterTopics(name, context, groupOffsets, registry, this::forwarder);
         return new ReconcilingGroup(name, stored, progress.loop(), memory(), new GroupEnvironment(name), topics);
     }
 

@@ -13,6 +13,8 @@ import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,10 +25,19 @@ import java.util.function.Consumer;
 /**
  * The state machine of one consumer group during one Raft term, in one of Kafka's two protocols; see the package documentation.
  * A request that is rejected at once throws a {@link GroupError} or a {@link BrokerError}.
+ *
+ * @param <S> the protocol's state of one member
  */
-abstract sealed class KafkaGroup permits RebalancingGroup, ReconcilingGroup {
+abstract sealed class KafkaGroup<S extends KafkaGroup.Session> permits RebalancingGroup, ReconcilingGroup {
 
     static final int MEMBERS_MAX = 1000;
+
+    /** A member, with the state that is not stored. */
+    interface Session {
+        String id();
+
+        Member toMember();
+    }
 
     /** The effects of the state machine. */
     interface Environment {
@@ -49,6 +60,13 @@ abstract sealed class KafkaGroup permits RebalancingGroup, ReconcilingGroup {
     }
 
     final String name;
+
+    /** By member ID. */
+    final Map<String, S> members = new LinkedHashMap<>();
+
+    /** By instance ID. */
+    final Map<String, S> staticMembers = new HashMap<>();
+
     private final Map<String, Integer> subscriberCounts = new ConcurrentHashMap<>();
 
     KafkaGroup(String name) {
@@ -58,7 +76,9 @@ abstract sealed class KafkaGroup permits RebalancingGroup, ReconcilingGroup {
     /** Returns the current state, which may not be stored yet. */
     abstract GroupGeneration description();
 
-    abstract List<Member> members();
+    List<Member> members() {
+        return members.values().stream().map(Session::toMember).toList();
+    }
 
     /** Returns whether the consumer group has members, or had some whose removal is not in the log yet. */
     abstract boolean isInUse();
@@ -80,6 +100,26 @@ abstract sealed class KafkaGroup permits RebalancingGroup, ReconcilingGroup {
     abstract boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional);
 
     abstract void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion);
+
+    S requireMember(MemberName claimed) {
+        S session = claimed.instanceId().isEmpty()
+                ? members.get(claimed.memberId())
+                : staticMembers.get(claimed.instanceId());
+        // After a session timeout, librdkafka discards its ID and then commits. Fencing would stop it permanently.
+        if (session == null || claimed.memberId().isEmpty()) {
+            throw unknownMember();
+        }
+        if (!session.id().equals(claimed.memberId())) {
+            throw fenced();
+        }
+        return session;
+    }
+
+    /** Like {@link #requireMember}, but the instance ID suffices to name a static member. */
+    S requireLeavingMember(MemberName claimed) {
+        S byInstance = claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
+        return byInstance == null ? requireMember(claimed) : byInstance;
+    }
 
     /** Returns the error that the action throws for each member, if any. */
     static List<Optional<GroupError>> tryEach(List<MemberName> members, Consumer<MemberName> action) {

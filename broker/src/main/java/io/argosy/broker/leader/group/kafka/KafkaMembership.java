@@ -39,7 +39,7 @@ public final class KafkaMembership implements KafkaMembers {
     private static final HostedMembers NO_MEMBERS = new HostedMembers(GroupGeneration.NONE, Set.of());
 
     /** The consumer groups that this leader coordinates, while they have members or requests. */
-    final Map<String, KafkaGroup> groups = new ConcurrentHashMap<>();
+    final Map<String, KafkaGroup<?>> groups = new ConcurrentHashMap<>();
 
     /** The term whose members are loaded. */
     volatile long term = NOT_LEADING;
@@ -80,12 +80,12 @@ public final class KafkaMembership implements KafkaMembers {
 
     @Override
     public boolean isInUse(String name) {
-        KafkaGroup group = groups.get(name);
+        KafkaGroup<?> group = groups.get(name);
         return group == null ? hosted.containsKey(name) : group.isInUse();
     }
 
     Set<String> topicsOf(String name) {
-        KafkaGroup group = groups.get(name);
+        KafkaGroup<?> group = groups.get(name);
         return group == null ? hosted.getOrDefault(name, NO_MEMBERS).topics : group.topics();
     }
 
@@ -121,7 +121,7 @@ public final class KafkaMembership implements KafkaMembers {
 
     /** Discards all members, and ends their waiting requests. */
     void clear() {
-        for (KafkaGroup group : groups.values()) {
+        for (KafkaGroup<?> group : groups.values()) {
             group.members().forEach(member -> unregister(member, DepartureKind.NONE));
             group.close();
         }

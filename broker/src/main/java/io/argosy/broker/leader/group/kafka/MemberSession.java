@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A member of a {@link RebalancingGroup}, with its waiting requests and its reservation of the leader's memory. */
-final class MemberSession {
+final class MemberSession implements KafkaGroup.Session {
     private static final int SESSION_HEAP_BYTES = 2048;
     private static final int ELEMENT_HEAP_BYTES = 128;
 
@@ -61,7 +61,13 @@ final class MemberSession {
         profileBytes = bytes;
     }
 
-    Member toMember() {
+    @Override
+    public String id() {
+        return id;
+    }
+
+    @Override
+    public Member toMember() {
         return new Member(id, instanceId, profile, assignment);
     }
 

@@ -21,7 +21,6 @@ import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Phase;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.GroupGeneration.Protocol;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A consumer group with the classic protocol. */
-final class RebalancingGroup extends KafkaGroup {
+final class RebalancingGroup extends KafkaGroup<MemberSession> {
     private static final Logger log = LoggerFactory.getLogger(RebalancingGroup.class);
 
     private static final int SESSION_MILLIS_MIN = 6000;
@@ -53,8 +52,6 @@ final class RebalancingGroup extends KafkaGroup {
     private final LeaderMemoryBudget.Account memory;
     private final Environment environment;
     private final GenerationWriter writer;
-    private final Map<String, MemberSession> members = new LinkedHashMap<>();
-    private final Map<String, MemberSession> staticMembers = new HashMap<>();
 
     /** The consumers that have received a member ID, and have yet to join with it. */
     private final Map<String, MemberSession> candidates = new LinkedHashMap<>();
@@ -109,11 +106,6 @@ final class RebalancingGroup extends KafkaGroup {
     @Override
     GroupGeneration description() {
         return new GroupGeneration(generation, phase, protocolType, protocol, assignorId, members());
-    }
-
-    @Override
-    List<Member> members() {
-        return members.values().stream().map(MemberSession::toMember).toList();
     }
 
     @Override
@@ -326,27 +318,11 @@ final class RebalancingGroup extends KafkaGroup {
     void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion) {
         List<Optional<GroupError>> errors = tryEach(leaving, claimed -> {
             if (!removeCandidate(claimed.memberId())) {
-                MemberSession byInstance =
-                        claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
-                remove(byInstance == null ? requireMember(claimed) : byInstance, false);
+                remove(requireLeavingMember(claimed), false);
             }
         });
         advance();
         writer.completeWhenStored(completion, errors);
-    }
-
-    private MemberSession requireMember(MemberName claimed) {
-        MemberSession member = claimed.instanceId().isEmpty()
-                ? members.get(claimed.memberId())
-                : staticMembers.get(claimed.instanceId());
-        // After a session timeout, librdkafka discards its ID and then commits. Fencing would stop it permanently.
-        if (member == null || claimed.memberId().isEmpty()) {
-            throw unknownMember();
-        }
-        if (!member.id.equals(claimed.memberId())) {
-            throw fenced();
-        }
-        return member;
     }
 
     private MemberSession renewSession(Membership membership) {

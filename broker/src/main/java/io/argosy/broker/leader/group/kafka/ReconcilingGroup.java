@@ -27,7 +27,6 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A consumer group with the consumer protocol of KIP-848. */
-final class ReconcilingGroup extends KafkaGroup {
+final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
     private static final Logger log = LoggerFactory.getLogger(ReconcilingGroup.class);
 
     static final int SESSION_MILLIS = 45_000;
@@ -51,13 +50,18 @@ final class ReconcilingGroup extends KafkaGroup {
     /** For a member that waits for partitions. librdkafka uses the interval as the timeout of its next heartbeat. */
     static final int WAITING_INTERVAL_MILLIS = 1000;
 
+    /** A member with its {@link ReconcilingSession#dataBytesOf size}, which takes a pass over its partitions. */
+    private record SizedMember(Member member, long dataBytes) {
+        SizedMember(Member member) {
+            this(member, ReconcilingSession.dataBytesOf(member));
+        }
+    }
+
     private final EventLoop loop;
     private final LeaderMemoryBudget.Account memory;
     private final Environment environment;
     private final GenerationWriter writer;
     private final TargetPlanner planner;
-    private final Map<String, ReconcilingSession> members = new LinkedHashMap<>();
-    private final Map<String, ReconcilingSession> staticMembers = new HashMap<>();
 
     /** The partitions that are assigned to a member, or that it has yet to release. */
     private final Set<Partition> owned = new HashSet<>();
@@ -79,7 +83,7 @@ final class ReconcilingGroup extends KafkaGroup {
             EventLoop loop,
             LeaderMemoryBudget.Account memory,
             Environment environment,
-            TargetPlanner.Topics topics) {
+            ClusterTopics topics) {
         super(name);
         this.loop = loop;
         this.memory = memory;
@@ -87,7 +91,7 @@ final class ReconcilingGroup extends KafkaGroup {
         epoch = stored.number();
         writer = new GenerationWriter(loop, this::storeChanges, this::reportIfIdle);
         planner = new TargetPlanner(this, loop, topics);
-        stored.members().forEach(this::open);
+        stored.members().forEach(member -> open(new SizedMember(member)));
     }
 
     private void storeChanges(Consumer<Boolean> listener) {
@@ -128,11 +132,6 @@ final class ReconcilingGroup extends KafkaGroup {
     GroupGeneration description() {
         return generationOf(
                 members.values().stream().allMatch(this::isReconciled) ? Phase.STABLE : Phase.JOINING, members());
-    }
-
-    @Override
-    List<Member> members() {
-        return members.values().stream().map(session -> session.member).toList();
     }
 
     /** Returns the assignor that most members have configured. */
@@ -234,7 +233,8 @@ final class ReconcilingGroup extends KafkaGroup {
                 claimed.instanceId(),
                 profileOf(caller, request, request.rebalanceTimeoutMillis().orElseThrow()),
                 subscribe(state, subscriptionOf(request, Subscription.NONE)).withEpochs(JOIN_EPOCH, JOIN_EPOCH));
-        requireSpace(List.of(member), previous == null ? List.of() : List.of(previous));
+        SizedMember sized = new SizedMember(member);
+        requireSpace(List.of(sized), previous == null ? List.of() : List.of(previous));
         // Other threads must see no moment without a topic that the member keeps.
         addSubscriber(member.profile().topics());
         if (previous != null) {
@@ -244,7 +244,7 @@ final class ReconcilingGroup extends KafkaGroup {
                 markChanged(previous.member.id());
             }
         }
-        ReconcilingSession session = open(member);
+        ReconcilingSession session = open(sized);
         removeSubscriber(member.profile().topics());
         markChanged(id);
         if (previous == null || !member.state().orElseThrow().subscription().equals(state.subscription())) {
@@ -275,8 +275,9 @@ final class ReconcilingGroup extends KafkaGroup {
                     session.member.instanceId(),
                     profileOf(caller, request, timeoutMillis),
                     subscribe(state, subscription));
-            requireSpace(List.of(member), List.of(session));
-            replace(session, member);
+            SizedMember sized = new SizedMember(member);
+            requireSpace(List.of(sized), List.of(session));
+            replace(session, sized);
         }
         if (!subscription.equals(state.subscription())) {
             session.awaitsTarget = true;
@@ -328,7 +329,7 @@ final class ReconcilingGroup extends KafkaGroup {
     /** Moves the member towards its target. It keeps its epoch, and gets no partition, until it has released those it loses. */
     private void reconcile(ReconcilingSession session, ReconcileRequest request) {
         MemberState state = session.state();
-        if (isReconciled(session) || mayOwnAny(request, state.revoking())) {
+        if (isReconciled(session) || waitsForOwners(state) || mayOwnAny(request, state.revoking())) {
             return;
         }
         Map<Partition, Integer> assigned = new HashMap<>(state.assigned());
@@ -351,6 +352,11 @@ final class ReconcilingGroup extends KafkaGroup {
                 ? state.previousEpoch()
                 : request.membership().generation();
         update(session, state.withPartitions(assigned, Map.of()).withEpochs(epoch, previous));
+    }
+
+    /** Returns whether other members still own all the partitions that separate the member from its target. */
+    private boolean waitsForOwners(MemberState state) {
+        return state.epoch() == epoch && state.revoking().isEmpty() && owned.containsAll(state.target());
     }
 
     private static boolean mayOwnAny(ReconcileRequest request, Map<Partition, Integer> partitions) {
@@ -378,9 +384,10 @@ final class ReconcilingGroup extends KafkaGroup {
         List<ReconcilingSession> sessions = targetsById.keySet().stream()
                 .map(id -> Objects.requireNonNull(members.get(id)))
                 .toList();
-        List<Member> retargeted = sessions.stream()
+        List<SizedMember> retargeted = sessions.stream()
                 .map(session -> session.withState(
                         session.state().withTarget(Objects.requireNonNull(targetsById.get(session.member.id())))))
+                .map(SizedMember::new)
                 .toList();
         try {
             requireSpace(retargeted, sessions);
@@ -441,34 +448,17 @@ final class ReconcilingGroup extends KafkaGroup {
 
     @Override
     void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion) {
-        List<Optional<GroupError>> errors = tryEach(leaving, claimed -> {
-            ReconcilingSession byInstance =
-                    claimed.memberId().isEmpty() ? staticMembers.get(claimed.instanceId()) : null;
-            remove(byInstance == null ? requireMember(claimed) : byInstance, false);
-        });
-        writer.completeWhenStored(completion, errors);
+        writer.completeWhenStored(
+                completion, tryEach(leaving, claimed -> remove(requireLeavingMember(claimed), false)));
     }
 
-    private ReconcilingSession requireMember(MemberName claimed) {
-        ReconcilingSession session = claimed.instanceId().isEmpty()
-                ? members.get(claimed.memberId())
-                : staticMembers.get(claimed.instanceId());
-        if (session == null) {
-            throw unknownMember();
-        }
-        if (!session.member.id().equals(claimed.memberId())) {
-            throw fenced();
-        }
-        return session;
-    }
-
-    private void requireSpace(List<Member> added, List<ReconcilingSession> replaced) {
+    private void requireSpace(List<SizedMember> added, List<ReconcilingSession> replaced) {
         Map<String, Long> growthByUser = new HashMap<>();
         long total = dataBytes;
-        for (Member member : added) {
-            long bytes = ReconcilingSession.dataBytesOf(member);
-            total += bytes;
-            growthByUser.merge(member.profile().user(), ReconcilingSession.heapBytesOf(bytes), Long::sum);
+        for (SizedMember sized : added) {
+            total += sized.dataBytes;
+            growthByUser.merge(
+                    sized.member.profile().user(), ReconcilingSession.heapBytesOf(sized.dataBytes), Long::sum);
         }
         for (ReconcilingSession session : replaced) {
             total -= session.dataBytes;
@@ -479,14 +469,15 @@ final class ReconcilingGroup extends KafkaGroup {
         growthByUser.forEach((user, bytes) -> requireMemory(memory.forUser(user), bytes));
     }
 
-    private ReconcilingSession open(Member member) {
+    private ReconcilingSession open(SizedMember sized) {
+        Member member = sized.member;
         ReconcilingSession session = new ReconcilingSession(member);
         session.awaitsTarget = session.state().target().isEmpty();
         members.put(member.id(), session);
         if (!member.instanceId().isEmpty()) {
             staticMembers.put(member.instanceId(), session);
         }
-        count(session);
+        count(session, sized.dataBytes);
         environment.onJoined(member);
         renew(session);
         startRevocation(session);
@@ -513,17 +504,18 @@ final class ReconcilingGroup extends KafkaGroup {
         if (!next.equals(session.state())) {
             session.confirmed &=
                     next.assigned().keySet().equals(session.state().assigned().keySet());
-            replace(session, session.withState(next));
+            replace(session, new SizedMember(session.withState(next)));
         }
     }
 
-    private void replace(ReconcilingSession session, Member next) {
+    private void replace(ReconcilingSession session, SizedMember sized) {
+        Member next = sized.member;
         Member previous = session.member;
         // Other threads must see no moment without a topic that the member keeps.
         addSubscriber(previous.profile().topics());
         uncount(previous, session.dataBytes);
         session.member = next;
-        count(session);
+        count(session, sized.dataBytes);
         removeSubscriber(previous.profile().topics());
         if (!next.profile().user().equals(previous.profile().user())) {
             environment.onRemoved(previous, false);
@@ -534,9 +526,9 @@ final class ReconcilingGroup extends KafkaGroup {
         markChanged(next.id());
     }
 
-    private void count(ReconcilingSession session) {
+    private void count(ReconcilingSession session, long bytes) {
         Member member = session.member;
-        session.dataBytes = ReconcilingSession.dataBytesOf(member);
+        session.dataBytes = bytes;
         dataBytes += session.dataBytes;
         memory.forUser(member.profile().user()).forceReserve(ReconcilingSession.heapBytesOf(session.dataBytes));
         owned.addAll(session.state().owned().keySet());

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A member of a {@link ReconcilingGroup}, with its deadlines. */
-final class ReconcilingSession {
+final class ReconcilingSession implements KafkaGroup.Session {
 
     private static final int SESSION_HEAP_BYTES = 2048;
 
@@ -48,6 +48,16 @@ final class ReconcilingSession {
 
     ReconcilingSession(Member member) {
         this.member = member;
+    }
+
+    @Override
+    public String id() {
+        return member.id();
+    }
+
+    @Override
+    public Member toMember() {
+        return member;
     }
 
     MemberState state() {

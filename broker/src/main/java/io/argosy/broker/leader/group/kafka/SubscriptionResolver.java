@@ -19,6 +19,7 @@ import io.argosy.broker.state.group.MemberState.Topic;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Finds the topics of all broker groups that members have subscribed to, and that their users may read. Thread-safe.
@@ -50,23 +52,47 @@ record SubscriptionResolver(
     /** Allows the largest pattern for 10,000 long names, or 100 ordinary ones. */
     private static final long STEPS_MAX = 2000 * STEPS_PER_TASK;
 
-    /** @param subscribers in the order of the members */
-    record Selection(List<TopicSize> topics, List<Subscriber> subscribers) {}
+    /**
+     * The candidate topics that each pattern matches, by their position.
+     *
+     * @param topicsDigest identifies the candidates, which are too many to keep for every consumer group
+     */
+    record Matches(UUID topicsDigest, Map<String, BitSet> byPattern) {
+        static final Matches NONE = new Matches(new UUID(0, 0), Map.of());
+    }
 
-    /** Completes on a worker. Fails with a {@link GroupError} if the patterns could take too long. */
-    CompletableFuture<Selection> resolve(ClusterView view, List<Member> members, Set<String> excludedTopics) {
-        return CompletableFuture.supplyAsync(() -> candidates(view, members, excludedTopics), workers)
-                .thenCompose(topics -> {
-                    Map<String, BitSet> matches = new HashMap<>();
-                    CompletableFuture<?> matched = CompletableFuture.completedFuture(null);
-                    AtomicLong steps = new AtomicLong();
-                    for (String regex : patternsOf(members)) {
-                        BitSet found = matches.computeIfAbsent(regex, absent -> new BitSet());
-                        matched = matched.thenComposeAsync(
-                                previous -> match(compile(regex, topics, steps), topics, 0, found), workers);
-                    }
-                    return matched.thenApplyAsync(done -> select(topics, matches, members), workers);
-                });
+    /** @param subscribers in the order of the members */
+    record Selection(List<TopicSize> topics, Matches matches, List<Subscriber> subscribers) {}
+
+    /**
+     * Completes on a worker. Fails with a {@link GroupError} if the patterns could take too long.
+     *
+     * @param known the matches of an earlier selection, which are reused if the topics and patterns are the same
+     */
+    CompletableFuture<Selection> resolve(
+            ClusterView view, List<Member> members, Set<String> excludedTopics, Matches known) {
+        return CompletableFuture.supplyAsync(() -> candidates(view, members), workers)
+                .thenCompose(topics -> matchAll(patternsOf(members), topics, known)
+                        .thenApplyAsync(matches -> select(topics, matches, members, excludedTopics), workers));
+    }
+
+    private CompletableFuture<Matches> matchAll(List<String> patterns, List<TopicSize> topics, Matches known) {
+        UUID digest = UUID.nameUUIDFromBytes(topics.stream()
+                .map(each -> each.topic().name() + " " + each.topic().id() + " " + each.partitionCount())
+                .collect(Collectors.joining(" "))
+                .getBytes(StandardCharsets.UTF_8));
+        if (digest.equals(known.topicsDigest) && known.byPattern.keySet().equals(Set.copyOf(patterns))) {
+            return CompletableFuture.completedFuture(known);
+        }
+        Map<String, BitSet> byPattern = new HashMap<>();
+        CompletableFuture<?> matched = CompletableFuture.completedFuture(null);
+        AtomicLong steps = new AtomicLong();
+        for (String regex : patterns) {
+            BitSet found = byPattern.computeIfAbsent(regex, absent -> new BitSet());
+            matched = matched.thenComposeAsync(
+                    previous -> match(compile(regex, topics, steps), topics, 0, found), workers);
+        }
+        return matched.thenApply(done -> new Matches(digest, byPattern));
     }
 
     private static Subscription subscriptionOf(Member member) {
@@ -82,7 +108,7 @@ record SubscriptionResolver(
     }
 
     /** Returns the existing topics that a member could select, sorted by name. */
-    private List<TopicSize> candidates(ClusterView view, List<Member> members, Set<String> excludedTopics) {
+    private List<TopicSize> candidates(ClusterView view, List<Member> members) {
         Map<String, TopicSize> assigned = new HashMap<>();
         Set<String> names = new TreeSet<>();
         for (Member member : members) {
@@ -98,7 +124,6 @@ record SubscriptionResolver(
             catalog.all().forEach(topic -> names.add(topic.name()));
             view.peers().forEach(peer -> names.addAll(peer.topics().keySet()));
         }
-        names.removeAll(excludedTopics);
         return names.stream()
                 .filter(name -> ResourceNames.topicNameError(name).isEmpty())
                 .flatMap(name -> find(view, name, Optional.ofNullable(assigned.get(name))).stream())
@@ -153,7 +178,8 @@ record SubscriptionResolver(
         return CompletableFuture.completedFuture(found);
     }
 
-    private Selection select(List<TopicSize> topics, Map<String, BitSet> matches, List<Member> members) {
+    private Selection select(
+            List<TopicSize> topics, Matches matches, List<Member> members, Set<String> excludedTopics) {
         record Reader(String user, Subscription subscription) {}
         Map<Reader, BitSet> selections = new HashMap<>();
         List<Subscriber> subscribers = new ArrayList<>();
@@ -161,20 +187,27 @@ record SubscriptionResolver(
             BitSet selected = selections.computeIfAbsent(
                     new Reader(member.profile().user(), subscriptionOf(member)),
                     reader -> readableTopics(
-                            topics, member, matches.getOrDefault(reader.subscription.pattern(), new BitSet())));
+                            topics,
+                            member,
+                            matches.byPattern.getOrDefault(reader.subscription.pattern(), new BitSet()),
+                            excludedTopics));
             subscribers.add(
                     new Subscriber(selected, member.state().orElseThrow().target()));
         }
-        return new Selection(topics, subscribers);
+        return new Selection(topics, matches, subscribers);
     }
 
-    private BitSet readableTopics(List<TopicSize> topics, Member member, BitSet matched) {
+    private BitSet readableTopics(List<TopicSize> topics, Member member, BitSet matched, Set<String> excludedTopics) {
         Set<String> named = new HashSet<>(subscriptionOf(member).topics());
         Caller caller = callerOf(member);
         BitSet selected = new BitSet();
         for (int i = 0; i < topics.size(); i++) {
             String name = topics.get(i).topic().name();
-            selected.set(i, (matched.get(i) || named.contains(name)) && authorizer.mayRead(caller, name));
+            selected.set(
+                    i,
+                    (matched.get(i) || named.contains(name))
+                            && !excludedTopics.contains(name)
+                            && authorizer.mayRead(caller, name));
         }
         return selected;
     }

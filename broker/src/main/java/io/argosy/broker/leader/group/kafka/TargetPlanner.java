@@ -3,9 +3,12 @@ package io.argosy.broker.leader.group.kafka;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.group.kafka.PartitionAssignor.Subscriber;
+import io.argosy.broker.leader.group.kafka.SubscriptionResolver.Matches;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.MemberState.Partition;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -31,26 +34,21 @@ final class TargetPlanner {
     /** A slow computation is repeated less often, so that refreshes take only a small share of the workers. */
     private static final int PAUSE_FACTOR = 10;
 
-    /** The planner's access to the topics of the cluster. */
-    interface Topics {
-        /** @param fresh whether the other broker groups must have reported after this call */
-        CompletableFuture<ClusterView> view(boolean fresh);
-
-        SubscriptionResolver resolver();
-
-        /**
-         * Tells the listener, on the event loop, which topics the consumer group may not start to read, and why. The others
-         * are free only until the listener returns.
-         */
-        void admit(Map<String, Caller> subscriberByTopic, Consumer<Map<String, String>> listener);
+    /**
+     * Everything that a target depends on, apart from the previous target.
+     *
+     * @param version the {@link #memberChanges} that it reflects
+     * @param selectedTopics of each member
+     */
+    private record Inputs(long version, Matches matches, List<BitSet> selectedTopics) {
+        static final Inputs NONE = new Inputs(0, Matches.NONE, List.of());
     }
 
-    /** @param version the {@link #memberChanges} that it reflects */
-    private record Plan(long version, Map<String, Set<Partition>> targetsById, Map<String, Caller> newTopics) {}
+    private record Plan(Inputs inputs, Map<String, Set<Partition>> targetsById, Map<String, Caller> newTopics) {}
 
     private final ReconcilingGroup group;
     private final EventLoop loop;
-    private final Topics topics;
+    private final ClusterTopics topics;
     private long memberChanges = 1;
     private long plannedChanges;
     private boolean running;
@@ -58,8 +56,12 @@ final class TargetPlanner {
     private long startedNanos;
     private long refreshNanos;
     private Set<String> reportedConflicts = Set.of();
+    private Matches matches = Matches.NONE;
 
-    TargetPlanner(ReconcilingGroup group, EventLoop loop, Topics topics) {
+    /** The inputs for which the assignor has left the current targets unchanged. */
+    private Inputs settled = Inputs.NONE;
+
+    TargetPlanner(ReconcilingGroup group, EventLoop loop, ClusterTopics topics) {
         this.group = group;
         this.loop = loop;
         this.topics = topics;
@@ -94,22 +96,34 @@ final class TargetPlanner {
                 .sorted(Comparator.comparing(Member::instanceId).thenComparing(Member::id))
                 .toList();
         PartitionAssignor assignor = group.assignor();
-        var computed = topics.resolver().resolve(view, members, conflicts).thenApply(selection -> {
-            List<Set<Partition>> targets = assignor.assign(selection.topics(), selection.subscribers());
-            Plan plan = new Plan(version, new TreeMap<>(), new TreeMap<>());
-            for (int i = 0; i < members.size(); i++) {
-                Member member = members.get(i);
-                if (!targets.get(i).equals(selection.subscribers().get(i).previous())) {
-                    plan.targetsById.put(member.id(), targets.get(i));
-                    Caller caller = SubscriptionResolver.callerOf(member);
-                    targets.get(i)
-                            .forEach(partition ->
-                                    plan.newTopics.put(partition.topic().name(), caller));
-                }
-            }
-            return plan;
-        });
+        Inputs unchanged = settled;
+        var computed = topics.resolver()
+                .resolve(view, members, conflicts, matches)
+                .thenApply(selection -> {
+                    List<BitSet> selected = selection.subscribers().stream()
+                            .map(Subscriber::topics)
+                            .toList();
+                    Plan plan = new Plan(
+                            new Inputs(version, selection.matches(), selected), new TreeMap<>(), new TreeMap<>());
+                    if (plan.inputs.equals(unchanged)) {
+                        return plan;
+                    }
+                    List<Set<Partition>> targets = assignor.assign(selection.topics(), selection.subscribers());
+                    for (int i = 0; i < members.size(); i++) {
+                        Member member = members.get(i);
+                        if (!targets.get(i)
+                                .equals(selection.subscribers().get(i).previous())) {
+                            plan.targetsById.put(member.id(), targets.get(i));
+                            Caller caller = SubscriptionResolver.callerOf(member);
+                            targets.get(i)
+                                    .forEach(partition ->
+                                            plan.newTopics.put(partition.topic().name(), caller));
+                        }
+                    }
+                    return plan;
+                });
         continueOnLoop(computed, plan -> {
+            matches = plan.inputs.matches;
             plan.newTopics.keySet().removeAll(group.topics());
             topics.admit(plan.newTopics, rejected -> finish(plan, view, conflicts, rejected));
         });
@@ -120,11 +134,12 @@ final class TargetPlanner {
         if (closed) {
             return;
         }
-        if (plan.version != memberChanges) {
+        if (plan.inputs.version != memberChanges) {
             running = false;
             refreshIfDue();
         } else if (rejected.isEmpty()) {
             reportedConflicts = conflicts;
+            settled = plan.targetsById.isEmpty() ? plan.inputs : Inputs.NONE;
             end();
             group.retarget(plan.targetsById);
         } else {
