@@ -338,6 +338,28 @@ final class KafkaFetchTest {
                 .isEqualTo(leader.clientAddress().port());
     }
 
+    /** Without an epoch, the client skips the validation that races with {@code poll()} after a leader change. */
+    @Test
+    void onlyMembersOfTheConsumerProtocolGetRecordsWithoutALeaderEpoch() throws Exception {
+        createTopic(cluster.broker(1), "epochs");
+        produce("none", List.of(new ProducerRecord<>("epochs", new byte[1])));
+        var config = clientConfig(Map.of(
+                "group.protocol",
+                "consumer",
+                "group.id",
+                "epochs",
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                50));
+        try (var member = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                var other = newConsumer("epochs")) {
+            member.subscribe(List.of("epochs"));
+            assertThat(poll(member, 1)).allMatch(record -> record.leaderEpoch().isEmpty());
+            assertThat(poll(other, 1)).allMatch(record -> record.leaderEpoch().isPresent());
+        }
+    }
+
     @Test
     void deadLetterAndRetryTopicsAreInternalButReadableByName() {
         Broker broker = cluster.broker(1);

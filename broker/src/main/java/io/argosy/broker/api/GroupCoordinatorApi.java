@@ -47,6 +47,12 @@ public interface GroupCoordinatorApi {
     /** Serves the heartbeat of a member whose queues the coordinator assigns. It replaces the three requests above. */
     void reconcile(CallContext context, ReconcileRequest request, GroupCompletion<ReconcileResult> completion);
 
+    /**
+     * Returns whether the caller's user has a member with this client ID that uses {@link #reconcile}, and that this broker group
+     * coordinates or hosts a topic for. Thread-safe.
+     */
+    boolean hasReconcilingMember(Caller caller, String clientName);
+
     /** Removes members, and returns an optional error for each. The instance ID suffices to name a static member. */
     void leave(
             CallContext context,

@@ -102,7 +102,8 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
         if (id.isEmpty() || !id.get().brokerGroup().equals(dependencies.groupName())) {
             call.end(AdminResponses.invalid(
                     id.isEmpty()
-                            ? "invalid transaction ID: run 'argosy txn list' to list the transactions"
+                            ? "invalid transaction ID: run 'argosy txn list' to list the transactions. To end the"
+                                    + " transaction of a Kafka transactional ID, run 'argosy txn abort'"
                             : "the transaction belongs to broker group "
                                     + id.get().brokerGroup() + ": select that broker group with --broker-group"));
             return;

@@ -46,6 +46,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     private static final int NO_SESSION_EPOCH = -1;
     static final byte READ_COMMITTED = 1;
     private static final int NONE = -1;
+    private static final String JAVA_CLIENT = "apache-kafka-java";
 
     private final Fetch.Request request;
     private final long quotaDelayNanos;
@@ -213,7 +214,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     /** Writes batches until they have reached the number of records, and returns the number that they have. */
     private long write(List<FetchedRecordBatch> batches, long recordsMax, ByteBuf buffer) {
         ByteBuffer target = buffer.nioBuffer(0, buffer.capacity());
-        int epoch = services.reader().historyEpoch();
+        int epoch = batchEpoch();
         long count = 0;
         for (int i = 0; i < batches.size() && count < recordsMax; i++) {
             FetchedRecordBatch batch = batches.get(i);
@@ -222,6 +223,17 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             count += batch.recordCount();
         }
         return count;
+    }
+
+    /**
+     * With {@code group.protocol=consumer}, the Java client can lose records if it validates a position while it is polled. It
+     * validates after every leader change, unless its last batch had no epoch (ADR 90).
+     */
+    private int batchEpoch() {
+        return call.clientSoftware().equals(JAVA_CLIENT)
+                        && services.groups().hasReconcilingMember(call.context(), call.clientId())
+                ? NO_EPOCH
+                : services.reader().historyEpoch();
     }
 
     private synchronized int chargeQuotas() {

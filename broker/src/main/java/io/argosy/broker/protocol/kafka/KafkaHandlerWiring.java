@@ -101,7 +101,7 @@ public final class KafkaHandlerWiring {
                 PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, commits::commit)));
         handlers.add(
                 OffsetFetch.API, (request, call) -> new OffsetFetchHandler(api.groups(), request, call).lookUpNext());
-        var reads = new ReadCall.Services(api.recordReader(), cluster, leadership);
+        var reads = new ReadCall.Services(api.recordReader(), cluster, api.groups(), leadership);
         handlers.add(
                 Fetch.API,
                 PinningHandler.forFetch(cluster, (request, call) -> new FetchHandler(reads, request, call).start()));

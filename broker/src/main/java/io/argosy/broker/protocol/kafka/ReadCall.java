@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.GroupCoordinatorApi;
 import io.argosy.broker.api.RecordReader;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.server.listener.ByteBudget;
@@ -23,7 +24,8 @@ abstract class ReadCall<R, T> implements Completion<List<T>> {
     private static final int PARTITION_BYTES = 256;
 
     /** The parts of the broker that a read uses. */
-    record Services(RecordReader reader, ClusterMetadataApi metadata, LeadershipView leadership) {}
+    record Services(
+            RecordReader reader, ClusterMetadataApi metadata, GroupCoordinatorApi groups, LeadershipView leadership) {}
 
     final Services services;
     final KafkaCall<R> call;

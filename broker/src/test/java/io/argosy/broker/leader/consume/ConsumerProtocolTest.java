@@ -58,7 +58,7 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         assertThat(b.intervalMillis).isEqualTo(5000);
         assertThat(coordinator.assignments("g"))
                 .map(each -> each.member() + each.queues())
-                .containsExactly("a{0}", "b{1}");
+                .containsExactly("app-a{0}", "app-b{1}");
     }
 
     @Test
@@ -126,11 +126,40 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         assertThat(a.commit(a.epoch, undone)).isEqualTo(UNKNOWN_MEMBER);
         assertThat(a.heartbeat()).isEqualTo(UNKNOWN_MEMBER);
         assertThat(a.commit(-1, undone)).isEqualTo(UNKNOWN_MEMBER);
+        assertThat(a.heartbeat()).isEqualTo(OK);
+        assertThat(a.commit(a.epoch, Map.of(QUEUE, new CommittedOffset(15, ""))))
+                .isEqualTo(UNKNOWN_MEMBER);
         settle(a);
         assertThat(a.partitions()).hasSize(2);
         assertThat(committed()).isEmpty();
         assertThat(a.commit(a.epoch, undone)).isEqualTo(OK);
         assertThat(committed().orElseThrow().offset()).isEqualTo(10);
+    }
+
+    @Test
+    void undoneMemberThatJoinsAfterAnotherOneCommitsNothingBeforeItReadsAgain() {
+        settle(a, b);
+        term += HistoryTerms.JUMP;
+        leader.raft.becomeLeaderInTerm(term);
+        leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
+        failOver();
+        settle(new Member("c"));
+
+        assertThat(b.heartbeat()).isEqualTo(UNKNOWN_MEMBER);
+        assertThat(b.heartbeat()).isEqualTo(OK);
+        assertThat(b.commit(b.epoch, Map.of(QUEUE, new CommittedOffset(15, ""))))
+                .isEqualTo(UNKNOWN_MEMBER);
+    }
+
+    @Test
+    void clientIdIsKnownAcrossAFailoverUntilItsLastMemberLeaves() {
+        settle(a, b);
+        failOver();
+        a.send(-1);
+        assertThat(coordinator.hasReconcilingMember(client("kafka"), "app")).isTrue();
+        assertThat(coordinator.hasReconcilingMember(client("kafka"), "other")).isFalse();
+        b.send(-1);
+        assertThat(coordinator.hasReconcilingMember(client("kafka"), "app")).isFalse();
     }
 
     @Test
@@ -229,7 +258,7 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         assertThat(successor.heartbeat()).isEqualTo(OK);
         assertThat(successor.partitions()).isEqualTo(partitions);
         assertThat(a.heartbeat()).isEqualTo(FENCED);
-        assertThat(clients.clientsOf("g")).containsExactlyInAnyOrder("a2", "b");
+        assertThat(clients.clientsOf("g")).containsExactlyInAnyOrder("app-a2", "app-b");
     }
 
     @Test

@@ -89,7 +89,8 @@ class ConsumerHandlersTest {
                 leadership,
                 () -> CompletableFuture.completedFuture(0L),
                 timers);
-        var reads = new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), leadership);
+        var reads =
+                new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), rejectingCoordinator(), leadership);
         var handlers = new KafkaHandlerTable();
         handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());
         handlers.add(

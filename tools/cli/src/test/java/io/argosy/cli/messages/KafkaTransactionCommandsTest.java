@@ -52,6 +52,7 @@ final class KafkaTransactionCommandsTest extends ClusterPerClass {
                             .assertOutContains(
                                     "The Kafka transaction of " + ID, "at offset 1", "--begin-index " + index));
 
+            run("txn rollback", ID).assertErrContains("argosy txn abort");
             run("txn abort", ID).assertFailed(CliExitCodes.USAGE, "--yes");
             run("txn abort --yes --begin-index 1", ID).assertFailed(CliExitCodes.REJECTED, "not open");
             runOk("txn abort --yes --begin-index", index, ID);

@@ -41,7 +41,6 @@ import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.StoreGeneration;
 import io.argosy.broker.state.group.StoreMembers;
 import io.argosy.raft.Membership;
-import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
@@ -56,7 +55,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -65,10 +63,6 @@ import org.jspecify.annotations.Nullable;
  * connects these to the log. Requests that concern topics go to the broker group that hosts them.
  */
 public final class GroupCoordinator implements GroupCoordinatorApi {
-
-    /** Member IDs appear in logs and in a {@link ClientKey}. */
-    private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
-
     private final ProgressLog progress;
     private final LeaseContext context;
     private final GroupOffsets groupOffsets;
@@ -258,6 +252,11 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     @Override
+    public boolean hasReconcilingMember(Caller caller, String clientName) {
+        return members.hasReconcilingMember(caller.identity().user(), clientName);
+    }
+
+    @Override
     public void sync(CallContext caller, SyncRequest request, GroupCompletion<SyncResult> completion) {
         serve(
                 caller,
@@ -324,13 +323,23 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         });
     }
 
-    /** Throws unless the caller may commit, and returns its member ID if it is a member. */
+    /** Throws unless the caller may commit, and returns the name under which it is listed if it is a member. */
     private Optional<String> admitCommitter(
             Caller caller, Membership claimed, KafkaGroup<?> group, Set<QueueName> queues, boolean transactional) {
         checkUndoneMember(caller, claimed, group);
-        return group.admitCommit(claimed, queues, transactional)
-                ? Optional.of(claimed.member().memberId())
-                : Optional.empty();
+        if (!group.admitCommit(claimed, queues, transactional)) {
+            return Optional.empty();
+        }
+        KafkaGroup.Session session =
+                group.requireMember(new MemberName(claimed.member().memberId(), ""));
+        // Java repeats a commit of undone offsets once it has joined again, and these offsets have no leader epoch.
+        if (session instanceof ReconcilingSession joined
+                && !joined.hasStarted
+                && undoneMembers.contains(
+                        caller, claimed.group(), progress.loop().nanoTime())) {
+            throw group.unknownMember();
+        }
+        return Optional.of(KafkaMembership.listedIdOf(session.toMember()));
     }
 
     /** Returns whether this broker group coordinates consumer groups and transactions. Thread-safe. */
@@ -447,7 +456,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             return;
         }
         long nowNanos = progress.loop().nanoTime();
-        if (group.lacksMembersOf(claimed.generation())) {
+        if (group.mayBeUndone(claimed)) {
             undoneMembers.add(caller, claimed.group(), nowNanos);
         } else if (claimed.generation() < 0 && undoneMembers.contains(caller, claimed.group(), nowNanos)) {
             throw group.unknownMember();
@@ -522,8 +531,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
 
         @Override
         public String newMemberId(String prefix) {
-            String shortened = prefix.substring(0, Math.min(prefix.length(), ID_PREFIX_CHARS_MAX));
-            return UNPRINTABLE.matcher(shortened).replaceAll("_") + "-"
+            return KafkaMembership.idPrefixOf(prefix)
                     + new UUID(context.clock().millis(), (members.term << 32) + ++memberCount);
         }
 

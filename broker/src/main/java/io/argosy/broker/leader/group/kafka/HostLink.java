@@ -85,7 +85,10 @@ final class HostLink {
 
     static long bytesOf(Member member) {
         return bytesOf(List.of(
-                        member.id(), member.profile().user(), member.profile().address()))
+                        member.id(),
+                        member.profile().user(),
+                        member.profile().clientName(),
+                        member.profile().address()))
                 + bytesOf(member.profile().topics())
                 + member.assignment().size();
     }

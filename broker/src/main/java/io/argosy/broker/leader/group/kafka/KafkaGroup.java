@@ -89,8 +89,8 @@ abstract sealed class KafkaGroup<S extends KafkaGroup.Session> permits Rebalanci
     /** Ends the waiting requests after a loss of leadership. */
     abstract void close();
 
-    /** Returns whether the generation's members are gone without a later generation, as only after a restore. */
-    abstract boolean lacksMembersOf(int claimedGeneration);
+    /** Returns whether a restore can explain why the consumer group does not have the member. */
+    abstract boolean mayBeUndone(Membership claimed);
 
     /**
      * Throws unless the caller may commit offsets of the queues now.

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.group.kafka;
 
+import io.argosy.broker.api.GroupCoordinatorApi;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.group.KafkaMembers;
@@ -10,6 +11,7 @@ import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
+import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.server.session.ClientKey;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -34,6 +36,18 @@ public final class KafkaMembership implements KafkaMembers {
     /** Kafka's console consumer makes up such a name and never returns, so no messages are kept for it. */
     private static final Pattern THROWAWAY_GROUP = Pattern.compile("console-consumer-\\d+");
 
+    /** Member IDs appear in logs and in a {@link ClientKey}. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
+
+    private record NamedClient(String user, String clientName) {}
+
+    /** A member must be unregistered before any of these change. */
+    record Registration(String id, String user, String clientName) {
+        Registration(Member member) {
+            this(member.id(), member.profile().user(), member.profile().clientName());
+        }
+    }
+
     private record HostedMembers(GroupGeneration generation, Set<String> topics) {}
 
     private static final HostedMembers NO_MEMBERS = new HostedMembers(GroupGeneration.NONE, Set.of());
@@ -46,6 +60,9 @@ public final class KafkaMembership implements KafkaMembers {
 
     /** The coordinator's memory budget bounds this copy. */
     private final Map<String, HostedMembers> hosted = new ConcurrentHashMap<>();
+
+    /** The IDs of the members that use the consumer protocol. Other threads read only the keys. */
+    private final Map<NamedClient, Set<String>> reconcilingMembers = new ConcurrentHashMap<>();
 
     private final ProgressLog progress;
     private final LeaseContext context;
@@ -98,14 +115,14 @@ public final class KafkaMembership implements KafkaMembers {
     }
 
     private void replaceCopy(String group, GroupGeneration generation) {
-        Set<String> staying = new HashSet<>();
+        Set<Registration> staying = new HashSet<>();
         Set<String> topics = new TreeSet<>();
         for (Member member : generation.members()) {
-            staying.add(keyOf(member));
+            staying.add(new Registration(member));
             topics.addAll(member.profile().topics());
         }
         hosted.getOrDefault(group, NO_MEMBERS).generation.members().stream()
-                .filter(member -> !staying.contains(keyOf(member)))
+                .filter(member -> !staying.contains(new Registration(member)))
                 .forEach(member -> unregister(member, DepartureKind.NONE));
         hosted.compute(group, (same, before) -> staying.isEmpty() ? null : new HostedMembers(generation, topics));
         generation.members().forEach(member -> register(group, member));
@@ -166,13 +183,22 @@ public final class KafkaMembership implements KafkaMembers {
                             .peer()
                             .isEmpty())
                     .forEach(topic -> assignments.add(
-                            new Assignment(topic, member.id(), queues.getOrDefault(topic, new BitSet()))));
+                            new Assignment(topic, listedIdOf(member), queues.getOrDefault(topic, new BitSet()))));
         }
         assignments.sort(Comparator.comparing(Assignment::topic).thenComparing(Assignment::member));
         return assignments;
     }
 
+    /** Thread-safe. */
+    boolean hasReconcilingMember(String user, String clientName) {
+        return reconcilingMembers.containsKey(new NamedClient(user, clientName));
+    }
+
     void register(String group, Member member) {
+        reconcilingClientOf(member)
+                .ifPresent(client -> reconcilingMembers
+                        .computeIfAbsent(client, absent -> new HashSet<>())
+                        .add(member.id()));
         clients.putKafkaMember(
                 keyOf(member),
                 group,
@@ -181,10 +207,35 @@ public final class KafkaMembership implements KafkaMembers {
     }
 
     void unregister(Member member, DepartureKind how) {
+        reconcilingClientOf(member)
+                .ifPresent(client -> reconcilingMembers.computeIfPresent(
+                        client, (same, ids) -> ids.remove(member.id()) && ids.isEmpty() ? null : ids));
         clients.removeKafkaMember(keyOf(member), how);
     }
 
+    /** A member of the classic protocol has protocols, and its copy in another broker group has no client ID. */
+    private static Optional<NamedClient> reconcilingClientOf(Member member) {
+        Profile profile = member.profile();
+        return profile.protocols().isEmpty() && !profile.clientName().isEmpty()
+                ? Optional.of(new NamedClient(profile.user(), profile.clientName()))
+                : Optional.empty();
+    }
+
+    /** Returns the start of a member ID, by which operators recognize the application. */
+    static String idPrefixOf(String name) {
+        String shortened = name.substring(0, Math.min(name.length(), GroupCoordinatorApi.ID_PREFIX_CHARS_MAX));
+        return UNPRINTABLE.matcher(shortened).replaceAll("_") + "-";
+    }
+
+    /** Returns the name that operators see. An ID that the consumer has chosen itself is random, so it gets the usual prefix. */
+    static String listedIdOf(Member member) {
+        String prefix = reconcilingClientOf(member)
+                .map(client -> idPrefixOf(client.clientName))
+                .orElse("");
+        return member.id().startsWith(prefix) ? member.id() : prefix + member.id();
+    }
+
     private static String keyOf(Member member) {
-        return ClientKey.of(member.profile().user(), member.id());
+        return ClientKey.of(member.profile().user(), listedIdOf(member));
     }
 }

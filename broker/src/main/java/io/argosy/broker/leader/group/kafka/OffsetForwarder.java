@@ -202,10 +202,11 @@ final class OffsetForwarder {
                     .filter(topic -> peer.topics().containsKey(topic)
                             && isHost(view, Optional.of(peer.listing().uuid()), topic))
                     .toList();
+            String clientName = stored.isAssignedByBroker() ? profile.clientName() : "";
             Member copy = new Member(
                     member.id(),
                     "",
-                    new Profile(profile.user(), "", profile.address(), 0, 0, List.of(), topics),
+                    new Profile(profile.user(), clientName, profile.address(), 0, 0, List.of(), topics),
                     member.assignment());
             if (!topics.isEmpty() && bytes + HostLink.bytesOf(copy) <= HostLink.BATCH_BYTES_MAX) {
                 bytes += HostLink.bytesOf(copy);

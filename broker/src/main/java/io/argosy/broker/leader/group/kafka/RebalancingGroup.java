@@ -289,8 +289,8 @@ final class RebalancingGroup extends KafkaGroup<MemberSession> {
     }
 
     @Override
-    boolean lacksMembersOf(int claimedGeneration) {
-        return members.isEmpty() && claimedGeneration >= generation;
+    boolean mayBeUndone(Membership claimed) {
+        return members.isEmpty() && claimed.generation() >= generation;
     }
 
     void heartbeat(Membership membership) {

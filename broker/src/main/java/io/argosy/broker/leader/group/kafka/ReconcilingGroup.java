@@ -15,6 +15,7 @@ import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.group.kafka.KafkaMembership.Registration;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
@@ -168,8 +169,9 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
     }
 
     @Override
-    boolean lacksMembersOf(int claimedGeneration) {
-        return members.isEmpty() && claimedGeneration >= epoch;
+    boolean mayBeUndone(Membership claimed) {
+        return claimed.generation() > JOIN_EPOCH
+                && !members.containsKey(claimed.member().memberId());
     }
 
     void heartbeat(Caller caller, ReconcileRequest request, GroupCompletion<ReconcileResult> completion) {
@@ -193,9 +195,10 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
         if (session.awaitsTarget && targetError.isPresent()) {
             throw targetError.get();
         }
-        request.owned()
-                .ifPresent(reported -> session.confirmed =
-                        reported.equals(idsOf(session.state().assigned().keySet())));
+        request.owned().ifPresent(reported -> {
+            session.confirmed = reported.equals(idsOf(session.state().assigned().keySet()));
+            session.hasStarted |= !reported.isEmpty();
+        });
         reconcile(session, request);
         MemberState state = session.state();
         writer.completeWhenStored(
@@ -239,7 +242,7 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
         addSubscriber(member.profile().topics());
         if (previous != null) {
             closeSession(previous);
-            if (known == null) {
+            if (!new Registration(previous.member).equals(new Registration(member))) {
                 environment.onRemoved(previous.member, false);
                 markChanged(previous.member.id());
             }
@@ -517,7 +520,7 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
         session.member = next;
         count(session, sized.dataBytes);
         removeSubscriber(previous.profile().topics());
-        if (!next.profile().user().equals(previous.profile().user())) {
+        if (!new Registration(next).equals(new Registration(previous))) {
             environment.onRemoved(previous, false);
         }
         if (!next.profile().equals(previous.profile())) {

@@ -41,6 +41,9 @@ final class ReconcilingSession implements KafkaGroup.Session {
     /** Whether the consumer has reported exactly its assigned partitions. Until then, every response repeats them. */
     boolean confirmed;
 
+    /** Whether the consumer has reported a partition during this session. */
+    boolean hasStarted;
+
     /** Whether no target reflects the member's subscription yet. */
     boolean awaitsTarget;
 
