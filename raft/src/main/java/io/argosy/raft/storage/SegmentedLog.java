@@ -52,6 +52,9 @@ final class SegmentedLog implements RaftLog {
     private final OpenSegmentLimiter openSegments = new OpenSegmentLimiter();
 
     private volatile List<LogSegment> segments = List.of();
+    /** Returns the size of the segments without visiting each, because every status request needs it. */
+    private volatile LongSupplier size = () -> 0;
+
     private volatile List<TermStart> terms = List.of();
     private volatile List<IndexedMembership> configs = List.of();
     private volatile long firstIndex = 1;
@@ -82,7 +85,7 @@ final class SegmentedLog implements RaftLog {
         this.logEndCheckpointFile = logEndCheckpointFile;
         this.memberships = memberships;
         this.zeroBuffer = SegmentPreallocator.newZeroBuffer(segmentBytes);
-        this.segments = List.copyOf(found.segments());
+        setSegments(found.segments());
         this.terms = List.copyOf(found.terms());
         this.configs = List.copyOf(found.memberships());
         this.corruption = new LogCorruptionTracker(found);
@@ -186,6 +189,15 @@ final class SegmentedLog implements RaftLog {
                 disk.open(active.path, false), active.endPosition, active.file().sizeBytes(), segmentBytes);
     }
 
+    private void setSegments(List<LogSegment> all) {
+        LogSegment active = all.get(all.size() - 1);
+        long sealedBytes = all.subList(0, all.size() - 1).stream()
+                .mapToLong(segment -> segment.endPosition)
+                .sum();
+        segments = List.copyOf(all);
+        size = () -> sealedBytes + active.endPosition;
+    }
+
     private LogSegment activeSegment() {
         List<LogSegment> all = segments;
         return all.get(all.size() - 1);
@@ -257,11 +269,7 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public long sizeBytes() {
-        long bytes = 0;
-        for (LogSegment segment : segments) {
-            bytes += segment.endPosition;
-        }
-        return bytes;
+        return size.getAsLong();
     }
 
     @Override
@@ -477,7 +485,7 @@ final class SegmentedLog implements RaftLog {
         LogSegment before = activeSegment();
         LogSegment active = all.get(all.size() - 1);
         acquireToWrite(active);
-        segments = List.copyOf(all);
+        setSegments(all);
         before.release();
         before.closeIfIdle(); // Close the old segment's file. Its recent entries are cached in memory.
         preallocator = newPreallocator(active);
@@ -764,7 +772,7 @@ final class SegmentedLog implements RaftLog {
             firstIndex = from;
             durableLogEnd = currentLogEndCheckpoint();
             saveLogEndCheckpoint();
-            segments = List.copyOf(all.subList(dropped, all.size()));
+            setSegments(all.subList(dropped, all.size()));
             List<TermStart> left = new ArrayList<>();
             left.add(new TermStart(from - 1, termAt(from - 1)));
             terms.stream().filter(t -> t.firstIndex() >= from).forEach(left::add);
@@ -996,7 +1004,7 @@ final class SegmentedLog implements RaftLog {
         made.configs.stream().filter(c -> c.index() >= from).forEach(all::add);
         all.sort(Comparator.comparingLong(IndexedMembership::index));
         configs = List.copyOf(all);
-        segments = List.copyOf(after);
+        setSegments(after);
         corruption.clearCorruption(from, to);
         if (from < firstIndex || corruption.hasPossiblyTornEntries(from, to)) {
             firstIndex = Math.min(firstIndex, from);

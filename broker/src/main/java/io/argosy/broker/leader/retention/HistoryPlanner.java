@@ -107,8 +107,14 @@ final class HistoryPlanner {
                 && log.bytes > tailBytes
                 && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
         // Both limits advance by whole segments. Otherwise each new entry, even a job's own, would start another job.
-        long earlyBytes = movesEarly ? (log.bytes - tailBytes) / log.segmentBytes * log.segmentBytes : 0;
-        long wantedBytes = Math.max(earlyBytes, check.indexBySize() > 0 ? log.bytesUpTo(check.indexBySize()) : 0);
+        long bytesBeforeTail = (log.bytes - tailBytes) / log.segmentBytes * log.segmentBytes;
+        long wantedBytes = movesEarly ? bytesBeforeTail : 0;
+        if (check.indexBySize() > 0) {
+            // One trim frees all that a cut has deleted.
+            long neededBytes = log.bytesUpTo(check.indexBySize());
+            long cutBytes = neededBytes + (long) (SpacePolicy.CUT_MARGIN_RATIO * check.limitBytes());
+            wantedBytes = Math.max(neededBytes, Math.max(wantedBytes, Math.min(cutBytes, bytesBeforeTail)));
+        }
         long wanted = wantedBytes > 0 ? log.indexToFree.applyAsLong(wantedBytes) : 0;
 
         // Segments that are being deleted, and entries that are newer than the measurements, are no deleted data.

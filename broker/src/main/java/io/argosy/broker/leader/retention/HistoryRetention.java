@@ -99,10 +99,9 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private CompletableFuture<SpacePolicy> deleteMessages(RetentionCheck check) {
         Set<TopicView> plannedTopics = Set.copyOf(state.topics().allIncludingDeleted());
         SpacePolicy policy = dependencies.space().refresh();
-        RetentionConfig config = dependencies.config();
-        // The log frees only whole segments, so one more is deleted.
         Map<Integer, Long> kept = policy.bytesToKeep(
-                check.usedRatio() >= config.trimAtUsedRatio(), Math.min(config.segmentBytes(), check.limitBytes() / 8));
+                check.usedRatio() >= dependencies.config().trimAtUsedRatio(),
+                (long) (SpacePolicy.CUT_MARGIN_RATIO * check.limitBytes()));
         var planner = new StartOffsetPlanner(queues);
         List<StartOffset> offsets = new ArrayList<>();
         for (TopicBacklog backlog : policy.backlogs()) {

@@ -24,6 +24,9 @@ public final class SpacePolicy {
     /** While the retained messages fit this part of the limit, no topic affects the retention of another. */
     public static final double RETAINED_RATIO = 0.7;
 
+    /** A cut frees this part of the limit beyond the excess, because each cut and its trim visit all queues. */
+    static final double CUT_MARGIN_RATIO = 0.1;
+
     /** Deletable messages keep this part of the limit, however many undeletable ones there are. */
     private static final double DELETABLE_RATIO_MIN = 0.05;
 
@@ -219,13 +222,16 @@ public final class SpacePolicy {
      * Returns the bytes that each topic keeps, by topic ID.
      *
      * @param shortOfSpace whether the storage limit applies. The limits of namespaces always do
-     * @param marginBytes how far the topics are cut below the limit once they exceed it
+     * @param marginBytes how far the topics are cut below the limit once they exceed it. A topic that fits its part loses nothing
      */
     Map<Integer, Long> bytesToKeep(boolean shortOfSpace, long marginBytes) {
-        Map<Integer, Long> withinNamespaceLimits = keep(Long.MAX_VALUE / 2);
-        return shortOfSpace && !keptBytes.equals(withinNamespaceLimits)
-                ? keep(budgetBytes(marginBytes))
-                : withinNamespaceLimits;
+        Map<Integer, Long> kept = keep(Long.MAX_VALUE / 2);
+        if (shortOfSpace && !keptBytes.equals(kept)) {
+            Map<Integer, Long> withMargin = keep(budgetBytes(marginBytes));
+            kept.replaceAll((topicId, bytes) ->
+                    bytes.equals(keptBytes.get(topicId)) ? bytes : withMargin.getOrDefault(topicId, bytes));
+        }
+        return kept;
     }
 
     /** Returns whether a lack of space deletes none of the topic's unread messages now. */

@@ -9,13 +9,17 @@ import io.argosy.broker.state.queue.TopicIndexScanner;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -152,25 +156,44 @@ record StartOffsetPlanner(QueueIndex queues) {
                 total += span.size();
             }
         }
-        int sampleCount = spans.isEmpty() ? 0 : Math.min(SAMPLES_MAX, 64 + 4 * spans.size());
-        List<Long> samples = new ArrayList<>();
+        if (spans.isEmpty() || fraction >= 1) {
+            return spans.isEmpty() ? 0 : Long.MAX_VALUE;
+        }
+        int sampleCount = Math.min(SAMPLES_MAX, 64 + 4 * spans.size());
+        Map<Span, Queue<Long>> distances = new LinkedHashMap<>();
         for (int i = 0; i < sampleCount; i++) {
             long position = (long) (i * GOLDEN_RATIO % 1 * total);
             Map.Entry<Long, Span> span = Objects.requireNonNull(spans.floorEntry(position));
-            try {
-                samples.add(sample(topicId, span.getValue(), position - span.getKey(), byOffset)
-                        .map(MessagePosition::logIndex)
-                        .orElse(0L));
-            } catch (CorruptEntryException e) {
-                // Without samples in it, an unreadable file is deleted or kept as a whole, which needs no read.
-                log.debug("skipped a sample topic={} cause={}", backlog.topic().name(), e.getMessage());
-            }
+            distances
+                    .computeIfAbsent(span.getValue(), absent -> new PriorityQueue<>())
+                    .add(position - span.getKey());
         }
-        Collections.sort(samples);
-        if (samples.isEmpty() || fraction >= 1) {
-            return samples.isEmpty() ? 0 : Long.MAX_VALUE;
+        // Log indexes ascend in each queue, so a merge looks up only the samples before the result.
+        record Sample(long logIndex, Span span) {}
+        Queue<Sample> oldest = new PriorityQueue<>(Comparator.comparingLong(Sample::logIndex));
+        Consumer<Span> lookUpNext = span -> Optional.ofNullable(distances.get(span))
+                .map(Queue::poll)
+                .ifPresent(distance -> oldest.add(new Sample(sampleLogIndex(backlog, span, distance), span)));
+        distances.keySet().forEach(lookUpNext);
+        long logIndex = 0;
+        for (int rank = 0; !oldest.isEmpty() && (rank <= fraction * sampleCount || logIndex == 0); rank++) {
+            Sample sample = oldest.remove();
+            logIndex = Math.max(logIndex, sample.logIndex());
+            lookUpNext.accept(sample.span());
         }
-        return samples.get((int) (fraction * samples.size()));
+        return logIndex;
+    }
+
+    /** Returns 0 for a sample in an unreadable file, which is then deleted or kept as a whole. That needs no read. */
+    private long sampleLogIndex(TopicBacklog backlog, Span span, long distance) {
+        try {
+            return sample(backlog.topic().topicId(), span, distance, backlog.sizesAreLowerBounds())
+                    .map(MessagePosition::logIndex)
+                    .orElse(0L);
+        } catch (CorruptEntryException e) {
+            log.debug("skipped a sample topic={} cause={}", backlog.topic().name(), e.getMessage());
+            return 0;
+        }
     }
 
     /** A position in a queue. Its coordinate is in bytes, or else it is the offset. */

@@ -7,6 +7,8 @@ import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.history.HistoryReader;
 import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.HistoryUsage;
@@ -85,6 +87,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private BooleanSupplier exactExpiryEnabled = () -> false;
 
     private Map<Integer, CompactionProgress> cleanedCompactions = Map.of();
+    private long cleanedCommitIndex = -1;
     private final QueueIndexCleaner cleaner = new QueueIndexCleaner(this::isTrimmed);
 
     /** Creates an index whose moved messages cannot be read. */
@@ -107,7 +110,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 store, this::trimIndex, id -> topics.topicIncludingDeleted(id).isPresent(), startOffsets);
         this.movedRows = new MovedIndexRows(history, new HistoryReader(history, directory));
         this.historyUsage = new HistoryUsage(history, startOffsets, topics);
-        history.onChange(this::cleanAfterCompaction);
+        history.onChange(this::cleanAfterMove);
         this.transactions = new TransactionalRanges(store);
         history.onPassFinished(before -> transactions.forgetUpToIndex(before.topicId(), before.cleanIndex()));
         this.store = store;
@@ -505,10 +508,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 : range.logIndex() <= movedIndex(topicId) || range.endOffset() <= startOffsets.get(topicId, queueId);
     }
 
-    /** Other moves need no cleanup of their own, because a trim follows them. */
-    private void cleanAfterCompaction() {
-        if (!history.manifest().compactions().equals(cleanedCompactions)) {
-            cleanedCompactions = history.manifest().compactions();
+    /** A job that writes no file passes only deleted messages, whose deletion has started a cleanup. */
+    private void cleanAfterMove() {
+        HistoryManifest manifest = history.manifest();
+        long commitIndex = manifest.files().values().stream()
+                .mapToLong(HistoryFile::commitIndex)
+                .max()
+                .orElse(0);
+        if (manifest.movedIndex() > 0
+                && (commitIndex > cleanedCommitIndex || !manifest.compactions().equals(cleanedCompactions))) {
+            cleanedCommitIndex = commitIndex;
+            cleanedCompactions = manifest.compactions();
             cleaner.scheduleCleanup();
         }
     }
@@ -719,8 +729,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             // disagree.
             trimPointChanged = false;
             startOffsets.publishChanges();
+            // After the first job, a trim makes no row obsolete.
+            if (movedIndex() == 0 || appliedTrim.logIndex() == trim.logIndex()) {
+                cleaner.scheduleCleanup();
+            }
             trim = appliedTrim;
-            cleaner.scheduleCleanup();
         }
     }
 

@@ -15,6 +15,8 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore.Family;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -197,6 +199,45 @@ class HistoryRetentionTest extends HistoryFixture {
         assertThat(messages(ledger)).hasSize(175);
         assertThat(messages(flood)).hasSizeGreaterThan(100);
         assertThat(retention.writtenHistoryBytes()).isBetween(LIMIT_BYTES * 35L / 100, LIMIT_BYTES * 40L / 100);
+    }
+
+    @Test
+    void floodIsCutAndTrimmedTogetherInLargeSteps() {
+        int flood = createTopic("flood", 1, THREE_DAYS);
+        send(flood, 80);
+        long commandsBefore = leader.queues.trimCount();
+
+        send(flood, 150);
+
+        assertThat(leader.queues.trimCount() - commandsBefore).isBetween(18L, 22L);
+    }
+
+    @Test
+    void deletionsAndMovesRemoveIndexRowsAndATrimVisitsNone() {
+        int orders = createTopic("orders", 1, FOREVER);
+        store(orders, 1);
+        moveAndTrimWholeLog(leader);
+        store(orders, 20);
+
+        truncate(orders, 0, 11);
+        store(orders, 1);
+        assertThat(indexRows()).isEqualTo(11);
+
+        TrimFixture.moveWholeLog(leader);
+        store(orders, 1);
+        assertThat(indexRows()).isEqualTo(1);
+
+        var store = (InMemoryStateStore) leader.store;
+        long visited = store.visitedRows();
+        TrimFixture.trim(leader, leader.queues.movedIndex());
+        createTopic("other", 1, FOREVER);
+        assertThat(store.visitedRows()).isEqualTo(visited);
+    }
+
+    private int indexRows() {
+        AtomicInteger rows = new AtomicInteger();
+        leader.store.scan(Family.QUEUE_INDEX, new byte[16], new byte[] {127}, (key, value) -> rows.incrementAndGet() > 0);
+        return rows.get();
     }
 
     @Test

@@ -61,6 +61,15 @@ class SpacePolicyTest extends SpaceFixture {
     }
 
     @Test
+    void marginTakesNothingFromATopicThatFitsItsPart() {
+        Topic orders = new Topic("orders", BUDGET_BYTES / 2, 0);
+        Topic flood = new Topic("flood", BUDGET_BYTES, 0);
+
+        assertThat(policy().bytesToKeep(true, 1000))
+                .isEqualTo(Map.of(orders.id, BUDGET_BYTES / 2, flood.id, BUDGET_BYTES / 2 - 500));
+    }
+
+    @Test
     void marginAppliesOnlyOnceTheTopicsExceedTheBudget() {
         Topic clicks = new Topic("clicks", BUDGET_BYTES, 0);
         assertThat(policy().bytesToKeep(true, 300)).containsEntry(clicks.id, BUDGET_BYTES);
