@@ -213,7 +213,7 @@ final class BrokerConfigKeys {
                     + " at bootstrap; use `argosy raft flush` to change the mode later");
 
     /** Twice the header of a segment. A smaller one would hold a single append. */
-    static final long SEGMENT_BYTES_MIN = 16 * KIB;
+    private static final long SEGMENT_BYTES_MIN = 16 * KIB;
 
     static final ConfigKey<Long> SEGMENT_SIZE = ConfigKey.of(
             "raft.segmentSize",
@@ -487,10 +487,7 @@ final class BrokerConfigKeys {
                 new RaftConfig.ScrubConfig(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
     }
 
-    /**
-     * Caps the segment size at 1/32 of the storage limit. The newest segment is never freed, and only sends fill it. If it is large
-     * enough to keep the storage full, they never resume.
-     */
+    /** Caps the segment size at 1/32 of the storage limit, because moving the messages of a segment needs as much free space. */
     static long segmentBytes(long wanted, long logBytesMax) {
         return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(SEGMENT_BYTES_MIN, logBytesMax / 32));
     }

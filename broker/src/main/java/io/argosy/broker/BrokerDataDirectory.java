@@ -29,16 +29,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The open data directory of a broker, with the Raft log and the state store. */
 final class BrokerDataDirectory {
-
-    private static final Logger log = LoggerFactory.getLogger(BrokerDataDirectory.class);
-
-    /** Eight log segments of the smallest size. */
-    private static final long LIMIT_BYTES_MIN = 8 * BrokerConfigKeys.SEGMENT_BYTES_MIN;
 
     final Disk disk;
     final DiskReplicaStore store;
@@ -62,7 +55,6 @@ final class BrokerDataDirectory {
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
         lifecycle.onStop("store", storeHolder);
-        warnOfSmallLimit(logLimit.maxBytes());
         config.hosts().ifPresent(hosts -> requireStoreBelongsToThisReplica(config, hosts, store, disk));
         state = openState(
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
@@ -136,15 +128,6 @@ final class BrokerDataDirectory {
         if (other.isPresent()) {
             throw new ReplicaIdFile(disk, config.dataDir())
                     .wrongHostError(other.get().id().value(), hosts.ownHostSlot());
-        }
-    }
-
-    /** Earlier versions have accepted such a limit, so it cannot be rejected. */
-    private static void warnOfSmallLimit(long limitBytes) {
-        if (limitBytes > 0 && limitBytes < LIMIT_BYTES_MIN) {
-            log.warn(
-                    "raft.maxBytes is below 128KiB. The newest log segment is never freed, so it can keep the storage full and stop all sends maxBytes={}",
-                    limitBytes);
         }
     }
 

@@ -104,6 +104,11 @@ final class LateBoundRaftNodeProxy implements RaftNode {
         requireStartedNode().trim(upToIndex);
     }
 
+    @Override
+    public void rollSegment() {
+        requireStartedNode().rollSegment();
+    }
+
     /** Does nothing, because this proxy does not own the Raft node. The code that started the node closes it. */
     @Override
     public void close() {}

@@ -337,6 +337,10 @@ public final class SingleNodeRaft implements RaftNode {
         }
     }
 
+    /** Does nothing, because this log is trimmed by single entries. */
+    @Override
+    public void rollSegment() {}
+
     private final class Reader implements LogReader {
 
         @Override

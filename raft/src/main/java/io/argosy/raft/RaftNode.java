@@ -70,6 +70,9 @@ public interface RaftNode extends AutoCloseable {
     /** Allows the log to delete entries up to and including the index. Only whole segments are deleted. */
     void trim(long upToIndex);
 
+    /** Starts a new segment soon, so that a trim can delete the current one. Does nothing if that is empty or the disk is full. */
+    void rollSegment();
+
     /**
      * Tells Raft whether the application is rejecting new commands for lack of space. Raft treats that like a full
      * disk, and transfers leadership to a replica with free space if there is one (R35).

@@ -217,6 +217,18 @@ final class RaftLogWriter implements SteppedWorker {
         wake.signal();
     }
 
+    void rollSegment() {
+        submitStoreChange(
+                () -> {
+                    try {
+                        raftLog.rollSegment();
+                    } catch (DiskFullException e) {
+                        log.warn("disk full, cannot start a new log segment reason={}", e.getMessage());
+                    }
+                },
+                () -> {});
+    }
+
     /**
      * Runs a change to the store, such as a repair, on the writer thread between two batches of log writes. Then calls
      * {@code done} on the same thread.

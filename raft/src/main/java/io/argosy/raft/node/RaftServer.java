@@ -246,6 +246,11 @@ public final class RaftServer implements RaftNode {
         replica.trim(upToIndex);
     }
 
+    @Override
+    public void rollSegment() {
+        replica.rollSegment();
+    }
+
     /**
      * Blocks until the log is fsynced. This matters only with asynchronous flush, where callers use it so that the
      * state machine's data does not become durable before the log does (D3). Must not be called from the replica's own

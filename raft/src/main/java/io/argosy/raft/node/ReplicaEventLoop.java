@@ -557,6 +557,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
+    void rollSegment() {
+        writer.rollSegment();
+    }
+
     private long trimmableIndex() {
         return Math.min(stateMachine.durableAppliedIndex(), indexPinnedBySnapshot());
     }

@@ -57,6 +57,9 @@ public interface RaftLog extends Closeable {
      */
     void trim(long upToIndex) throws IOException;
 
+    /** Seals the active segment unless it has no entries, so that a trim can remove it. */
+    void rollSegment() throws IOException;
+
     /**
      * Returns the size of the trimmed segment files that are kept for reuse, which {@link #sizeBytes()} excludes.
      * Thread-safe.

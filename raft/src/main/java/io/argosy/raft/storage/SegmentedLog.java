@@ -447,6 +447,14 @@ final class SegmentedLog implements RaftLog {
         return preallocator.preallocateNextChunk(zeroBuffer, usableBytes) || cut;
     }
 
+    @Override
+    public void rollSegment() throws IOException {
+        requireHealthy();
+        if (activeSegment().lastIndex >= activeSegment().firstIndex()) {
+            roll();
+        }
+    }
+
     private void roll() throws IOException {
         sync();
         LogSegment sealed = activeSegment();
@@ -905,9 +913,8 @@ final class SegmentedLog implements RaftLog {
     /** Implements {@link ReplicaStore#rollIfCorrupt}. Writer thread only. */
     void rollIfCorrupt() throws IOException {
         requireHealthy();
-        LogSegment active = activeSegment();
-        if (corruption.hasCorruption(active) && active.lastIndex >= active.firstIndex()) {
-            roll();
+        if (corruption.hasCorruption(activeSegment())) {
+            rollSegment();
         }
     }
 

@@ -218,6 +218,29 @@ class RaftLogWriterTest {
     }
 
     @Test
+    void rolledSegmentCanBeTrimmedAndTheEmptyLogSurvivesAPowerLoss() throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        FaultyDisk disk = new FaultyDisk(random);
+        DiskReplicaStore store = open(disk, random);
+        long emptyBytes = store.log().sizeBytes();
+        RaftLogWriter writer = writerThatDidNotSync(disk, store);
+
+        writer.rollSegment();
+        writer.rollSegment();
+        writer.trim(1);
+        while (writer.hasWork() || writer.selectWork()) {
+            writer.step();
+        }
+
+        assertThat(store.log().sizeBytes()).isEqualTo(emptyBytes);
+        try (DiskReplicaStore left = open(disk.crash(), random)) {
+            assertThat(left.log().firstIndex()).isEqualTo(2);
+            assertThat(left.log().lastIndex()).isEqualTo(1);
+            assertThat(left.log().corruptRanges()).isEmpty();
+        }
+    }
+
+    @Test
     void largeUnsyncedBacklogTriggersAnEarlySync() throws IOException {
         for (int seed = 0; seed < 5; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -463,6 +463,11 @@ final class DurabilityRecorder {
         }
 
         @Override
+        public void rollSegment() throws IOException {
+            log.rollSegment();
+        }
+
+        @Override
         public void trim(long upToIndex) throws IOException {
             checks.require(
                     upToIndex <= node.machine().durableAppliedIndex(),

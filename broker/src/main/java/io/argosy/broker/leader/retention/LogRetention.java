@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * any thread unless noted.
  *
  * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers one extra
- * segment.
+ * segment. If a single segment keeps the storage full, the replica starts a new one, so that a trim can delete the old one.
  *
  * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the hard threshold
  * goes further, so that sends never wait for the backup. Applying that trim records a gap (docs/adr/0054).
@@ -72,6 +72,11 @@ public final class LogRetention {
 
     /** The interval at which the leader measures the topics while the log does not grow. */
     private static final long IDLE_RUN_INTERVAL_MILLIS = 5000;
+
+    /** A smaller log is not worth a new segment. The interval keeps the commands of one trim from causing the next at once. */
+    private static final double ROLLED_LOG_RATIO_MIN = 0.02;
+
+    private static final long ROLL_INTERVAL_MILLIS = 5000;
 
     private static final int TIMESTAMP_READ_BYTES = 64 << 10;
 
@@ -125,6 +130,11 @@ public final class LogRetention {
     private long segmentsDeletedUpToIndex;
     private long lastRunMillis;
     private long lastRunUsedBytes;
+
+    /** The end of the log when this replica last started a segment for lack of space. */
+    private long rolledIndex;
+
+    private long lastRollMillis;
 
     /** The oldest manifest whose dropped files may still exist. They are deleted once the flushed state includes it. */
     private @Nullable HistoryManifest unflushedManifest;
@@ -204,6 +214,7 @@ public final class LogRetention {
         shortOfSpace = usedRatio >= config.trimAtUsedRatio();
         gate.onLogMeasured(usedBytes, limitBytes);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
+        rollSegmentIfFull(status, limitBytes);
         if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
             gate.setTrimBlockers(List.of());
         }
@@ -219,6 +230,20 @@ public final class LogRetention {
                 && !deletingSegments
                 && !state.backup().current().mode().isFenced()) {
             runIfDue(status, usedBytes, limitBytes);
+        }
+    }
+
+    /** Only sends fill a segment, so the only one would stay for as long as they are rejected. */
+    private void rollSegmentIfFull(RaftStatus status, long limitBytes) {
+        if (gate.rejectionReason().isPresent()
+                && state.features().isOn(Feature.HISTORY_FILES)
+                && status.logBytes() <= config.segmentBytes()
+                && status.logBytes() >= ROLLED_LOG_RATIO_MIN * limitBytes
+                && queues.trimIndex() >= rolledIndex
+                && Math.abs(clock.millis() - lastRollMillis) >= ROLL_INTERVAL_MILLIS) {
+            raft.rollSegment();
+            rolledIndex = status.lastIndex();
+            lastRollMillis = clock.millis();
         }
     }
 
@@ -411,7 +436,8 @@ public final class LogRetention {
     private long indexToShrinkTo(double targetRatio, RaftStatus status, long usedBytes, long logBytesMax) {
         long segmentBytes = config.segmentBytes();
         if (status.logBytes() <= segmentBytes) {
-            return 0; // The log has only one segment, which cannot be deleted.
+            // The log has only one segment, which cannot be deleted until another one follows it.
+            return rolledIndex > queues.trimIndex() ? rolledIndex : 0;
         }
         long excessBytes = Math.max(0, usedBytes - (long) (targetRatio * logBytesMax));
         long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);

@@ -113,7 +113,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         Duration.ofDays(7),
                         RetentionConfig.of(
                                 LogCapacity.fixed(simulation.script().logBytesMax()),
-                                segmentBytes(simulation.script())),
+                                simulation.script().hasFloodProducer() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
@@ -127,17 +127,6 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 lifecycle);
         this.rpcMethods = LeaderMethodTable.of(leader.api(), "g1", clock);
         log.start(state.machine(), firstIndex);
-    }
-
-    /**
-     * Expired messages are dead-lettered only while sends are accepted. A broker needs a limit of eight segments to
-     * accept sends again after its storage was full, because the newest segment is never freed.
-     */
-    private static long segmentBytes(Script script) {
-        if (Script.Scenario.of(script.seed()) == Script.Scenario.EXPIRY) {
-            return Math.min(SEGMENT_BYTES, script.logBytesMax() / 8);
-        }
-        return script.hasFloodProducer() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES;
     }
 
     private static FeatureLevelHold unpinnedFeatureLevel() {

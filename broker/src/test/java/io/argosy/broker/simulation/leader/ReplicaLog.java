@@ -64,6 +64,9 @@ final class ReplicaLog implements RaftNode {
     private long commitIndex;
     private long appliedIndex;
     private long firstIndex;
+    /** The last entry of a file that was sealed early. */
+    private long rolledIndex;
+
     private boolean applying;
     private boolean rejectsWrites;
     private long noContactSinceNanos = -1;
@@ -413,9 +416,15 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public void trim(long upToIndex) {
-        long files = Math.max(0, Math.min(upToIndex, stateMachine.durableAppliedIndex()) / ENTRIES_PER_FILE);
-        firstIndex = Math.max(firstIndex, files * ENTRIES_PER_FILE + 1);
+        long trimmable = Math.max(0, Math.min(upToIndex, stateMachine.durableAppliedIndex()));
+        long fileEnd = trimmable / ENTRIES_PER_FILE * ENTRIES_PER_FILE;
+        firstIndex = Math.max(firstIndex, Math.max(fileEnd, rolledIndex <= trimmable ? rolledIndex : 0) + 1);
         machine().firstIndex(firstIndex);
+    }
+
+    @Override
+    public void rollSegment() {
+        rolledIndex = commitIndex;
     }
 
     @Override

@@ -442,11 +442,6 @@ record Script(
             if (scenario == Scenario.SMALL_LOG || (scenario.hasRestore() && random.nextBoolean())) {
                 logBytesMax = 7_000L + random.nextInt(5_000);
             }
-            if (scenario == Scenario.KAFKA) {
-                // Every record must be accepted in the end, so the one segment that no trim frees must be small in
-                // comparison.
-                logBytesMax = Math.max(logBytesMax, 32L << 10);
-            }
             if (scenario == Scenario.BACKUP && random.nextInt(3) > 0) {
                 logBytesMax = 16_000L + random.nextInt(16_000);
             }
