@@ -25,6 +25,9 @@ final class ConfigReloader {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigReloader.class);
 
+    private static final int SEGMENTS_MIN = 8;
+    private static final long SMALL_SEGMENT_BYTES = 1 << 20;
+
     /**
      * The source of a process's configuration.
      *
@@ -92,9 +95,9 @@ final class ConfigReloader {
         return response.build();
     }
 
-    /** A maximum log size that requires smaller segments needs a restart, because their size is set at startup. */
+    /** The segment size is set at startup, so a limit that holds too few large segments needs a restart. */
     private boolean fitsSegmentSize(long maxBytes) {
-        return BrokerConfigKeys.segmentBytes(segmentBytes, maxBytes) == segmentBytes;
+        return maxBytes == 0 || segmentBytes <= Math.max(SMALL_SEGMENT_BYTES, maxBytes / SEGMENTS_MIN);
     }
 
     /** Returns a warning if the new maximum log size would delete messages that the current one retains. */

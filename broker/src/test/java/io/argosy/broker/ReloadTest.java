@@ -74,6 +74,17 @@ final class ReloadTest {
         }
     }
 
+    @Test
+    void lowerLimitNeedsARestartOnlyBelowEightSegments(@TempDir Path directory) throws Exception {
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 64MiB")) {
+            server.writeConfig("raft.maxBytes: 16MiB");
+            assertThat(describeChangedKeys(reload(server, false))).containsExactly("raft.maxBytes 64MiB 16MiB");
+
+            server.writeConfig("raft.maxBytes: 15MiB");
+            assertThat(describeChangedKeys(reload(server, false))).containsExactly("raft.maxBytes 16MiB 15MiB restart");
+        }
+    }
+
     private static ReloadResponse reload(FileConfiguredBroker server, boolean mayDelete) {
         return server.adminChannel()
                 .reload(ReloadRequest.newBuilder().setMayDelete(mayDelete).build());

@@ -103,11 +103,7 @@ final class TenantNamesTest {
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
-        server = new FileConfiguredBroker(directory, "raft.maxBytes: 16MiB");
-        // One test lowers the limit again, which needs the segments of the smaller limit.
-        server.writeConfig("raft.maxBytes: 32MiB");
-        assertOk(
-                server.adminChannel().reload(ReloadRequest.getDefaultInstance()).getStatus());
+        server = new FileConfiguredBroker(directory, "raft.maxBytes: 32MiB");
         assertOk(replaceSettings(server.adminChannel(), settings(), 1));
         rootUserSocket = connect(TestUser.SUPERUSER.name());
         rootClient = MessagingServiceGrpc.newBlockingStub(server.channel(server.broker.clientAddress()))
