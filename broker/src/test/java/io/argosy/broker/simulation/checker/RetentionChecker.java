@@ -96,7 +96,7 @@ public final class RetentionChecker {
 
     /**
      * @param retentionMillis the shortest retention of any topic
-     * @param hasReserves whether the broker group has a reserve pool from the start
+     * @param hasReserves whether the broker group has reserves from the start
      */
     public void configure(long limitBytes, long retentionMillis, boolean hasReserves) {
         this.limitBytes = limitBytes;

@@ -24,6 +24,7 @@ record HistoryBenchmark(Path workDirectory, int basePort, double dataSizeFactor)
 
     private static final String TOPIC = "history";
     private static final int BODY_BYTES = 1024;
+    private static final int SEGMENT_MEBIBYTES = 32;
     private static final int IN_FLIGHT_MESSAGES = 8192;
 
     /** The bodies as a fraction of the storage limit: above the size that starts jobs, and below the topic's share. */
@@ -52,7 +53,10 @@ record HistoryBenchmark(Path workDirectory, int basePort, double dataSizeFactor)
     private void fill(MeasuredCluster cluster, int mebibytes, int queues) throws Exception {
         long bytes = Math.round(mebibytes * dataSizeFactor) << 20;
         long limitBytes = (long) (bytes / SENT_TO_LIMIT_RATIO);
-        cluster.start(Map.of("ARGOSY_RAFT_MAX_BYTES", (limitBytes >> 20) + "MiB"));
+        // A start scans the newest segment, so its size must not grow with the limit.
+        String segmentSize = (int) (SEGMENT_MEBIBYTES * dataSizeFactor) + "MiB";
+        cluster.start(Map.of(
+                "ARGOSY_RAFT_MAX_BYTES", (limitBytes >> 20) + "MiB", "ARGOSY_RAFT_SEGMENT_SIZE", segmentSize));
         cluster.runCli("topic", "create", TOPIC, "--queues", Integer.toString(queues), "--retention", "forever");
         LoadStatistics statistics = new LoadStatistics();
         try (Driver driver = cluster.openDriver();
