@@ -99,9 +99,9 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private CompletableFuture<SpacePolicy> deleteMessages(RetentionCheck check) {
         Set<TopicView> plannedTopics = Set.copyOf(state.topics().allIncludingDeleted());
         SpacePolicy policy = dependencies.space().refresh();
-        Map<Integer, Long> kept = policy.bytesToKeep(
-                check.usedRatio() >= dependencies.config().trimAtUsedRatio(),
-                (long) (SpacePolicy.CUT_MARGIN_RATIO * check.limitBytes()));
+        Map<Integer, Long> kept =
+                policy.bytesToKeep(check.usedRatio() >= dependencies.config().trimAtUsedRatio(), (long)
+                        (SpacePolicy.CUT_MARGIN_RATIO * check.limitBytes()));
         var planner = new StartOffsetPlanner(queues);
         List<StartOffset> offsets = new ArrayList<>();
         for (TopicBacklog backlog : policy.backlogs()) {

@@ -225,7 +225,9 @@ class HistoryRetentionTest extends HistoryFixture {
 
         TrimFixture.moveWholeLog(leader);
         store(orders, 1);
-        assertThat(indexRows()).isEqualTo(1);
+        assertThat(indexRows())
+                .as("the new row, and the one that was last in the store")
+                .isEqualTo(2);
 
         var store = (InMemoryStateStore) leader.store;
         long visited = store.visitedRows();
@@ -236,7 +238,8 @@ class HistoryRetentionTest extends HistoryFixture {
 
     private int indexRows() {
         AtomicInteger rows = new AtomicInteger();
-        leader.store.scan(Family.QUEUE_INDEX, new byte[16], new byte[] {127}, (key, value) -> rows.incrementAndGet() > 0);
+        leader.store.scan(
+                Family.QUEUE_INDEX, new byte[16], new byte[] {127}, (key, value) -> rows.incrementAndGet() > 0);
         return rows.get();
     }
 

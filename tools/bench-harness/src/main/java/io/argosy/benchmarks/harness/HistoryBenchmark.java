@@ -55,8 +55,8 @@ record HistoryBenchmark(Path workDirectory, int basePort, double dataSizeFactor)
         long limitBytes = (long) (bytes / SENT_TO_LIMIT_RATIO);
         // A start scans the newest segment, so its size must not grow with the limit.
         String segmentSize = (int) (SEGMENT_MEBIBYTES * dataSizeFactor) + "MiB";
-        cluster.start(Map.of(
-                "ARGOSY_RAFT_MAX_BYTES", (limitBytes >> 20) + "MiB", "ARGOSY_RAFT_SEGMENT_SIZE", segmentSize));
+        cluster.start(
+                Map.of("ARGOSY_RAFT_MAX_BYTES", (limitBytes >> 20) + "MiB", "ARGOSY_RAFT_SEGMENT_SIZE", segmentSize));
         cluster.runCli("topic", "create", TOPIC, "--queues", Integer.toString(queues), "--retention", "forever");
         LoadStatistics statistics = new LoadStatistics();
         try (Driver driver = cluster.openDriver();
