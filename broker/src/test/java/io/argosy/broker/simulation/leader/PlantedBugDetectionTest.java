@@ -643,7 +643,7 @@ class PlantedBugDetectionTest {
                         "leader/history/QuorumWait.java",
                         "> voters.size() / 2",
                         "> 0",
-                        229),
+                        1_165_029),
                 new Fault(
                         Rule.FILE_MAJORITY,
                         "a replica confirms a file whose name is not durable",
@@ -727,7 +727,7 @@ class PlantedBugDetectionTest {
                         "leader/retention/SpacePolicy.java",
                         "new Claim(Math.min(floor, backlog.retainedBytes()), backlog.retainedBytes())",
                         "new Claim(0, backlog.retainedBytes())",
-                        581),
+                        896_581),
                 new Fault(
                         Rule.RETAINED,
                         "messages are deleted although they fit",
