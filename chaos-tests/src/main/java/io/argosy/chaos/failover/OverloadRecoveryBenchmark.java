@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures the sustainable rate of one client family, offers three times that rate, and then half of it. The messages
- * are large and the replicas share one core, so that the brokers and not the clients are the bottleneck.
+ * are large and the replicas get a part of one core, so that the brokers and not the clients are the bottleneck.
  */
 @Command(name = "overload")
 public final class OverloadRecoveryBenchmark implements Callable<Integer> {
@@ -79,6 +79,8 @@ public final class OverloadRecoveryBenchmark implements Callable<Integer> {
     private long secondStartNanos;
 
     public static void main(String[] args) {
+        // A stack trace for each rejection would make the gRPC clients the bottleneck.
+        System.setProperty("rocketmq.log.level", "OFF");
         System.exit(new CommandLine(new OverloadRecoveryBenchmark())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .execute(args));
@@ -128,7 +130,10 @@ public final class OverloadRecoveryBenchmark implements Callable<Integer> {
         return 0;
     }
 
-    /** Gives the first core that this process may use to the replicas, and the last one to the clients. */
+    /**
+     * Gives the last core that this process may use to the clients. The replicas share the first one with a busy loop
+     * each, which ends with this process. With a whole core, they would need more load than one core of clients can offer.
+     */
     private static void pinToCores(ScriptedCluster cluster) throws IOException, InterruptedException {
         String self = Long.toString(ProcessHandle.current().pid());
         String[] cores = ScriptedCluster.run("taskset", "-cp", self)
@@ -136,6 +141,10 @@ public final class OverloadRecoveryBenchmark implements Callable<Integer> {
                 .split("[,-]", -1);
         for (int replica = 1; replica <= 3; replica++) {
             ScriptedCluster.run("taskset", "-acp", cores[0], cluster.pid(replica));
+            // Linux divides a core among sessions, and each replica has its own.
+            new ProcessBuilder(
+                            "setsid", "taskset", "-c", cores[0], "sh", "-c", "while kill -0 " + self + "; do :; done")
+                    .start();
         }
         ScriptedCluster.run("taskset", "-acp", cores[cores.length - 1], self);
     }
