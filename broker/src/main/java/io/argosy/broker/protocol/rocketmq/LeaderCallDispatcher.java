@@ -88,7 +88,7 @@ final class LeaderCallDispatcher {
             }
         }
         if (!admitted) {
-            routed.rejectOverloaded();
+            call.rejectOverloaded();
             return;
         }
         call.onCancel(() -> abandon(routed, true));

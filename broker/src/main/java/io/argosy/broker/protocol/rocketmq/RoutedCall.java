@@ -8,7 +8,6 @@ import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.server.rocketmq.IncomingCall;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.protocol.ClientHeaders;
@@ -225,12 +224,6 @@ final class RoutedCall {
     /** Rejects a call that has not reached a leader, because the waiting calls are at their memory limit. */
     void rejectLeaderWaitBufferFull() {
         call.reject(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
-    }
-
-    /** Rejects a send with the only code after which RocketMQ's gRPC producers back off. */
-    void rejectOverloaded() {
-        call.connection().limits().loadShedding().countRejectedSend();
-        call.reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);
     }
 
     /** Rejects a receive or pull because this replica's response memory is exhausted. */

@@ -191,7 +191,9 @@ final class BrokerClientServerTest {
         assertOk(client.blockingStub()
                 .ackMessage(AckMessageRequest.getDefaultInstance())
                 .getStatus());
-        assertThat(sendAndGetStatusCode(client.blockingStub().withDeadlineAfter(1, TimeUnit.HOURS), "patient"))
+        // The rejection applies to the next sends of its connection too.
+        assertThat(sendAndGetStatusCode(
+                        clientOf(replica).blockingStub().withDeadlineAfter(1, TimeUnit.HOURS), "patient"))
                 .isEqualTo(Code.OK);
         assertThat(group.store.messageIds()).containsExactly("first", "slow", "patient");
         assertThat(group.replica(replica).clientLimits.loadShedding().rejectedSends())

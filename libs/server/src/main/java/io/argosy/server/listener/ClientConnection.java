@@ -43,6 +43,7 @@ public final class ClientConnection {
     private volatile boolean peerIsServer;
     private volatile boolean peerMayBeServer;
     private volatile boolean encrypted;
+    private volatile long rejectsSendsUntilNanos = System.nanoTime();
 
     /**
      * Creates the state of a new connection.
@@ -160,6 +161,15 @@ public final class ClientConnection {
     /** Returns the limits that all clients of this server share. */
     public ClientLimits limits() {
         return limits;
+    }
+
+    /** Makes the {@link EarlySendRejector} reject the gRPC sends that arrive within this time. */
+    public void rejectSendsFor(long nanos) {
+        rejectsSendsUntilNanos = System.nanoTime() + nanos;
+    }
+
+    boolean rejectsSends() {
+        return System.nanoTime() - rejectsSendsUntilNanos < 0;
     }
 
     /**

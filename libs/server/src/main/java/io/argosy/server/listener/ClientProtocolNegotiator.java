@@ -234,6 +234,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                     limits,
                     RequestFlowController.install(grpcHandler, limits),
                     requireNonNull(frameSizeUpgrade)::enable);
+            EarlySendRejector.install(grpcHandler, connection);
             return InternalProtocolNegotiationEvent.withAttributes(
                     event,
                     InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()

@@ -6,6 +6,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.server.listener.RequestSizeListener;
 import io.argosy.server.listener.UnreadResponseCounter;
 import io.argosy.wire.access.AuthenticationResult;
@@ -23,6 +24,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A client's gRPC call, with its request and responses as raw bytes. Any thread can send responses; those sent after
@@ -383,6 +385,19 @@ public final class IncomingCall implements RequestSizeListener {
     /** Sends an error status in the method's response type and completes the call. */
     public void reject(Code code, String detail) {
         respond(Statuses.of(code, detail));
+    }
+
+    /**
+     * Rejects a send with the only code after which RocketMQ's gRPC producers back off. The connection's next sends are
+     * rejected too: until its thread has read it again, and for less time than the admitted sends keep the broker busy.
+     */
+    public void rejectOverloaded() {
+        connection.limits().loadShedding().countRejectedSend();
+        if (!headers.forwarded()) { // A name server's connection is shared by all users.
+            connection.rejectSendsFor(
+                    backlogWaitNanos + Math.min(deadline.timeoutNanos() / 4, TimeUnit.SECONDS.toNanos(1)));
+        }
+        reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);
     }
 
     /** Like {@link #reject(Code, String)}, with a prepared status. */
