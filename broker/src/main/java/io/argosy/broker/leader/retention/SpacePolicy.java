@@ -222,14 +222,19 @@ public final class SpacePolicy {
      * Returns the bytes that each topic keeps, by topic ID.
      *
      * @param shortOfSpace whether the storage limit applies. The limits of namespaces always do
-     * @param marginBytes how far the topics are cut below the limit once they exceed it. A topic that fits its part loses nothing
+     * @param marginBytes how far the topics are cut below the limit once they exceed it. A topic that fits its part loses
+     *     nothing, and a protected backlog no unread message
      */
     Map<Integer, Long> bytesToKeep(boolean shortOfSpace, long marginBytes) {
         Map<Integer, Long> kept = keep(Long.MAX_VALUE / 2);
         if (shortOfSpace && !keptBytes.equals(kept)) {
             Map<Integer, Long> withMargin = keep(budgetBytes(marginBytes));
-            kept.replaceAll((topicId, bytes) ->
-                    bytes.equals(keptBytes.get(topicId)) ? bytes : withMargin.getOrDefault(topicId, bytes));
+            backlogs.forEach((topicId, backlog) -> {
+                if (kept(backlog) < kept.getOrDefault(topicId, 0L)) {
+                    long protectedBytes = isBacklogProtected(backlog) ? backlog.unreadBytes() : 0;
+                    kept.put(topicId, Math.max(protectedBytes, withMargin.getOrDefault(topicId, 0L)));
+                }
+            });
         }
         return kept;
     }

@@ -70,6 +70,13 @@ class SpacePolicyTest extends SpaceFixture {
     }
 
     @Test
+    void marginTakesNoUnreadMessageOfAProtectedBacklog() {
+        Topic clicks = new Topic("clicks", 1000, BUDGET_BYTES - 100);
+
+        assertThat(policy().bytesToKeep(true, 1000)).isEqualTo(Map.of(clicks.id, BUDGET_BYTES - 100));
+    }
+
+    @Test
     void marginAppliesOnlyOnceTheTopicsExceedTheBudget() {
         Topic clicks = new Topic("clicks", BUDGET_BYTES, 0);
         assertThat(policy().bytesToKeep(true, 300)).containsEntry(clicks.id, BUDGET_BYTES);
