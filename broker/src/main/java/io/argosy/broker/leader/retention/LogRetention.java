@@ -73,9 +73,10 @@ public final class LogRetention {
     /** The interval at which the leader measures the topics while the log does not grow. */
     private static final long IDLE_RUN_INTERVAL_MILLIS = 5000;
 
-    /** A smaller log is not worth a new segment. The interval keeps the commands of one trim from causing the next at once. */
+    /** A smaller log is not worth a new segment. */
     private static final double ROLLED_LOG_RATIO_MIN = 0.02;
 
+    /** For this long after a new segment, the backup may upload the old one, and the commands of its trim cause no other. */
     private static final long ROLL_INTERVAL_MILLIS = 5000;
 
     private static final int TIMESTAMP_READ_BYTES = 64 << 10;
@@ -240,11 +241,15 @@ public final class LogRetention {
                 && status.logBytes() <= config.segmentBytes()
                 && status.logBytes() >= ROLLED_LOG_RATIO_MIN * limitBytes
                 && queues.trimIndex() >= rolledIndex
-                && Math.abs(clock.millis() - lastRollMillis) >= ROLL_INTERVAL_MILLIS) {
+                && !hasJustRolled()) {
             raft.rollSegment();
             rolledIndex = status.lastIndex();
             lastRollMillis = clock.millis();
         }
+    }
+
+    private boolean hasJustRolled() {
+        return rolledIndex > 0 && Math.abs(clock.millis() - lastRollMillis) < ROLL_INTERVAL_MILLIS;
     }
 
     private void deleteDroppedFiles() {
@@ -381,7 +386,7 @@ public final class LogRetention {
                 expiryIsDue,
                 bySize,
                 expiryIsDue || runContinues ? Math.min(lastOldIndex(status, now), archivedIndex) : 0,
-                usedRatio >= config.hardTrimRatio()
+                usedRatio >= config.hardTrimRatio() && !hasJustRolled()
                         ? Math.max(bySize, archivedIndex)
                         : Math.max(archivedIndex, queues.trimIndex()),
                 Math.min(PRE_TRIM_COPY_BYTES_MAX, (long) (preTrimCopyBudgetRatio(usedRatio) * limitBytes)),

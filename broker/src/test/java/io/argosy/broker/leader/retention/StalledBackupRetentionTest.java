@@ -14,6 +14,7 @@ import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,7 +25,7 @@ final class StalledBackupRetentionTest {
     private static final int ONE_PERCENT_OF_LOG_BYTES = LOG_BYTES_MAX / 100;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final LogRetention retention =
+    private LogRetention retention =
             leader.retention(LOG_BYTES_MAX, 2 * ONE_PERCENT_OF_LOG_BYTES, (deleted, full, then) -> then.run());
 
     private void createTopicsAndEnableTheBackup(int level) {
@@ -78,6 +79,22 @@ final class StalledBackupRetentionTest {
         int payments = topic("payments").topicId();
         assertThat(leader.queues.firstOffsetInLog(payments, 0)).isEqualTo(9);
         assertThat(leader.queues.minOffset(payments, 0)).isZero();
+        assertThat(leader.state.backup().current().gaps()).hasSize(1);
+    }
+
+    @Test
+    void trimOfTheOnlySegmentFirstWaitsForTheBackup() {
+        createTopicsAndEnableTheBackup(21);
+        retention = leader.retention(LOG_BYTES_MAX, LOG_BYTES_MAX, (deleted, full, then) -> then.run());
+        for (int i = 0; i < 100 && retention.gate().rejectionReason().isEmpty(); i++) {
+            send("clicks");
+        }
+        TrimFixture.checkAsTheBrokerDoes(retention);
+        assertThat(leader.state.backup().current().gaps()).isEmpty();
+
+        leader.nowMillis.addAndGet(5000);
+        TrimFixture.checkAsTheBrokerDoes(retention);
+
         assertThat(leader.state.backup().current().gaps()).hasSize(1);
     }
 
