@@ -13,8 +13,10 @@ import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.RestorePlan;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.raft.Membership;
@@ -152,6 +154,18 @@ final class BackupReplayer implements Closeable {
     /** Does not block. */
     LogSize logSize() {
         return logSize;
+    }
+
+    /** Returns the size of the retained messages if the state has history files. Waits for the current step, and visits all queues. */
+    Optional<Long> retainedBytes() {
+        lock.lock();
+        try {
+            return store.map(ReplayTarget::state)
+                    .filter(state -> state.features().isOn(Feature.HISTORY_FILES))
+                    .map(state -> new TopicBacklogs(state, unused -> false, clock, nanoClock).estimateRetainedBytes());
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Replays one chunk, and returns the time until the next step is due. A failure is reported and retried. */

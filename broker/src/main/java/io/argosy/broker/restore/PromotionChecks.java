@@ -10,6 +10,7 @@ import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.SpacePolicy;
 import io.argosy.broker.restore.BackupReplayer.ReplayResult;
 import io.argosy.broker.restore.RestorePeers.Inspection;
 import io.argosy.broker.restore.RestorePeers.Peer;
@@ -43,6 +44,9 @@ import java.util.stream.Collectors;
  * test objects in the store. Every responding replica is checked, because any of them can become the leader.
  */
 final class PromotionChecks {
+
+    /** A fuller storage may lack the space to rewrite its history files. */
+    private static final double RECLAIMABLE_RATIO_MAX = 0.85;
 
     static final String REPLAY_CHECK_NAME = "replay";
 
@@ -466,11 +470,30 @@ final class PromotionChecks {
         if (remedies.isEmpty()) {
             return passedCheck(log + " is below the size at which retention deletes messages");
         }
+        if (isOversizedOnlyByDeletedMessages(logBytes)) {
+            return passedCheck(log + " includes deleted messages, and the retained ones fit");
+        }
         var check = dataLossResult(
                 PromotionLoss.OLDEST_MESSAGES,
                 log + " is so full that retention deletes the oldest messages at once, even unread ones: "
                         + String.join("; ", remedies));
         return isOversizedOnlyByTrimmedEntries(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
+    }
+
+    /** With history files, deleted messages can keep a healthy primary above the threshold for long. */
+    private boolean isOversizedOnlyByDeletedMessages(long logBytes) {
+        long capacityBytes = replicas.values().stream()
+                .mapToLong(ReplicaFacts::getCapacityBytes)
+                .min()
+                .orElseThrow();
+        long unreplayedBytes =
+                Math.max(0, logBytes - inspector.replayer().logSize().bytes());
+        return logBytes < RECLAIMABLE_RATIO_MAX * capacityBytes
+                && inspector
+                        .replayer()
+                        .retainedBytes()
+                        .filter(bytes -> bytes + unreplayedBytes <= SpacePolicy.RETAINED_RATIO * capacityBytes)
+                        .isPresent();
     }
 
     /**

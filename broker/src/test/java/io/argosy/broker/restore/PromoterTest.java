@@ -21,10 +21,15 @@ import io.argosy.archive.Timeline;
 import io.argosy.archive.TimelineOwner;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.ClusterSettings;
@@ -659,6 +664,27 @@ final class PromoterTest {
         assertThat(PromotionReports.operatorNotices(promoter.dryRunPromotion(TAKE_OVER_REQUEST)))
                 .anyMatch(text -> text.contains("oldest-messages"));
         assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(3);
+    }
+
+    @Test
+    void onlyRetainedMessagesMustFitAStandbyWithHistoryFiles() throws Exception {
+        appendCommand(new RaiseFeatureLevel(START_MILLIS, Feature.HISTORY_FILES.level()));
+        appendCommand(new CreateTopic(START_MILLIS, "orders", 1, Duration.ofDays(3)));
+        int bytes = 1 << 20;
+        appendCommand(new PublishBatch.Builder(1, 0, START_MILLIS, PublishBatch.ClientHash.NONE, 1, bytes)
+                .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
+                .build());
+        Promoter promoter = startStandby(Optional.empty());
+        long logBytes = replayer().logSize().bytes();
+        capacityBytes = logBytes * 100 / 79;
+        assertRejected(promoter, TAKE_OVER_REQUEST, "free-space");
+
+        appendCommand(new DeleteBefore(START_MILLIS, List.of(new DeleteBefore.StartOffset(1, 0, 1))));
+        capacityBytes = logBytes * 100 / 86;
+        assertRejected(promoter, TAKE_OVER_REQUEST, "free-space");
+
+        capacityBytes = logBytes * 100 / 79;
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(6);
     }
 
     @Test

@@ -102,6 +102,13 @@ public final class TopicBacklogs {
                         features.isOn(Feature.RESERVES));
     }
 
+    /** Returns the size of the messages of all topics, without opening a history file. */
+    public long estimateRetainedBytes() {
+        return topics.allIncludingDeleted().stream()
+                .mapToLong(topic -> estimateBacklogOf(topic).retainedBytes())
+                .sum();
+    }
+
     /**
      * Returns the backlog that the topic would have after an offset reset; empty if no read message would become unread.
      *
