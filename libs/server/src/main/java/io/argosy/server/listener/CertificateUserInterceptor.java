@@ -33,6 +33,9 @@ final class CertificateUserInterceptor implements ServerInterceptor {
                 || (headers.containsKey(ClientHeaders.FORWARDED) && !headers.containsKey(ClientHeaders.REMOTE))) {
             headers.put(ClientHeaders.REMOTE, Boolean.toString(true));
         }
+        if (headers.containsKey(ClientHeaders.FORWARDED)) {
+            connection.markShared();
+        }
         if (!connection.isPeerPossiblyServer()) {
             headers.discardAll(ClientHeaders.FORWARDED);
         }

@@ -43,6 +43,7 @@ public final class ClientConnection {
     private volatile boolean peerIsServer;
     private volatile boolean peerMayBeServer;
     private volatile boolean encrypted;
+    private volatile boolean shared;
     private volatile long rejectsSendsUntilNanos = System.nanoTime();
 
     /**
@@ -168,8 +169,13 @@ public final class ClientConnection {
         rejectsSendsUntilNanos = System.nanoTime() + nanos;
     }
 
+    /** Records that a server forwards the calls of several users here, so that one user's rejection must not affect the others. */
+    void markShared() {
+        shared = true;
+    }
+
     boolean rejectsSends() {
-        return System.nanoTime() - rejectsSendsUntilNanos < 0;
+        return !shared && System.nanoTime() - rejectsSendsUntilNanos < 0;
     }
 
     /**

@@ -230,11 +230,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
         @Override
         protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
-            ClientConnection connection = new ClientConnection(
-                    limits,
-                    RequestFlowController.install(grpcHandler, limits),
-                    requireNonNull(frameSizeUpgrade)::enable);
-            EarlySendRejector.install(grpcHandler, connection);
+            RequestFlowController flow = RequestFlowController.install(grpcHandler, limits);
+            ClientConnection connection = new ClientConnection(limits, flow, requireNonNull(frameSizeUpgrade)::enable);
+            EarlySendRejector.install(grpcHandler, flow, connection);
             return InternalProtocolNegotiationEvent.withAttributes(
                     event,
                     InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()

@@ -37,19 +37,19 @@ final class EarlySendRejector extends Http2FrameListenerDecorator {
 
     private final Http2Connection http2;
     private final Http2ConnectionEncoder encoder;
-    private final Http2Connection.PropertyKey rejectedKey;
+    private final RequestFlowController flow;
     private final ClientConnection connection;
 
-    private EarlySendRejector(Http2ConnectionHandler grpc, ClientConnection connection) {
+    private EarlySendRejector(Http2ConnectionHandler grpc, RequestFlowController flow, ClientConnection connection) {
         super(grpc.decoder().frameListener());
         this.http2 = grpc.connection();
         this.encoder = grpc.encoder();
-        this.rejectedKey = http2.newKey();
+        this.flow = flow;
         this.connection = connection;
     }
 
-    static void install(Http2ConnectionHandler grpc, ClientConnection connection) {
-        grpc.decoder().frameListener(new EarlySendRejector(grpc, connection));
+    static void install(Http2ConnectionHandler grpc, RequestFlowController flow, ClientConnection connection) {
+        grpc.decoder().frameListener(new EarlySendRejector(grpc, flow, connection));
     }
 
     @Override
@@ -67,7 +67,7 @@ final class EarlySendRejector extends Http2FrameListenerDecorator {
                 && !endOfStream
                 && SEND_PATH.contentEquals(headers.path())
                 && http2.numActiveStreams() <= OPEN_STREAMS_MAX) {
-            http2.stream(stream).setProperty(rejectedKey, true);
+            flow.discard(stream);
         } else {
             super.onHeadersRead(context, stream, headers, dependency, weight, exclusive, padding, endOfStream);
         }
@@ -77,7 +77,7 @@ final class EarlySendRejector extends Http2FrameListenerDecorator {
     @Override
     public int onDataRead(ChannelHandlerContext context, int stream, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
-        if (http2.stream(stream).getProperty(rejectedKey) == null) {
+        if (!flow.isDiscarded(stream)) {
             return super.onDataRead(context, stream, data, padding, endOfStream);
         }
         if (endOfStream) {

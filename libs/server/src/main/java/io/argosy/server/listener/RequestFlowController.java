@@ -96,6 +96,9 @@ final class RequestFlowController implements Http2LocalFlowController {
     /** Marks a stream that is aborted if one of its messages stays incomplete for too long. */
     private static final Object TIME_LIMITED_STREAM_TAG = new Object();
 
+    /** Marks a stream whose data is not kept, and therefore needs no memory. */
+    private static final Object DISCARDED_STREAM_TAG = new Object();
+
     private RequestFlowController(Http2ConnectionHandler handler, ClientLimits limits) {
         this.limits = limits;
         this.connectionBudget = limits.requestBudget().newPerCallerBudget();
@@ -155,6 +158,14 @@ final class RequestFlowController implements Http2LocalFlowController {
     /** Counts the partly received messages of the call that is starting against the given user's memory limit. */
     void chargeMemoryTo(ByteBudget share) {
         newestStream().setProperty(streamStateKey, share);
+    }
+
+    void discard(int stream) {
+        connection.stream(stream).setProperty(streamStateKey, DISCARDED_STREAM_TAG);
+    }
+
+    boolean isDiscarded(int stream) {
+        return connection.stream(stream).getProperty(streamStateKey) == DISCARDED_STREAM_TAG;
     }
 
     /** Implements {@link ClientConnection#startAbortTimer}. */
@@ -237,7 +248,7 @@ final class RequestFlowController implements Http2LocalFlowController {
             messages.onDataReceived(data);
         } else if (known instanceof RequestSizeListener request) {
             onFirstFrame(stream, request, data, endOfStream);
-        } else {
+        } else if (known != DISCARDED_STREAM_TAG) {
             StreamMessageMemoryTracker messages = new StreamMessageMemoryTracker(
                     known instanceof ByteBudget share ? share : connectionBudget,
                     known == SIZE_LIMITED_STREAM_TAG ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,

@@ -393,10 +393,8 @@ public final class IncomingCall implements RequestSizeListener {
      */
     public void rejectOverloaded() {
         connection.limits().loadShedding().countRejectedSend();
-        if (!headers.forwarded()) { // A name server's connection is shared by all users.
-            connection.rejectSendsFor(
-                    backlogWaitNanos + Math.min(deadline.timeoutNanos() / 4, TimeUnit.SECONDS.toNanos(1)));
-        }
+        connection.rejectSendsFor(
+                backlogWaitNanos + Math.min(deadline.timeoutNanos() / 4, TimeUnit.SECONDS.toNanos(1)));
         reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);
     }
 

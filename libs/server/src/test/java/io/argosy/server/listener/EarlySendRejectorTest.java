@@ -56,9 +56,10 @@ final class EarlySendRejectorTest {
         assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** Together, the sends exceed the connection's flow-control window. */
+    /** Together, the sends exceed the connection's flow-control window, and there is no memory for them. */
     @Test
     void sendsOfAnySizeAreRejectedWithoutTheHandlerAndAreCounted() {
+        limits.requestBudget().forceReserve(BUDGET_BYTES);
         List<Integer> sizes = List.of(0, 32 << 10, 4 << 20, 4 << 20, 4 << 20);
         for (int size : sizes) {
             Status status = send(client, size);
@@ -68,7 +69,6 @@ final class EarlySendRejectorTest {
 
         assertThat(handledCalls).hasSize(1);
         assertThat(limits.loadShedding().rejectedSends()).isEqualTo(sizes.size());
-        assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
     @Test
@@ -80,6 +80,16 @@ final class EarlySendRejectorTest {
         assertThat(send(connect(), 1).getCode()).isEqualTo(Code.OK);
 
         handledCalls.get(0).rejectSendsFor(0);
+
+        assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void connectionOfAForwardingServerIsExempt() {
+        Metadata forwarded = new Metadata();
+        forwarded.put(ClientHeaders.FORWARDED, "true");
+        var unused = client.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forwarded))
+                .heartbeat(HeartbeatRequest.getDefaultInstance());
 
         assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);
     }
