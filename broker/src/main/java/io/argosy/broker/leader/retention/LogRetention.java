@@ -236,8 +236,7 @@ public final class LogRetention {
 
     /** Only sends fill a segment, so the only one would stay for as long as they are rejected. */
     private void rollSegmentIfFull(RaftStatus status, long limitBytes) {
-        if (gate.rejectionReason().isPresent()
-                && state.features().isOn(Feature.HISTORY_FILES)
+        if (isFullWithHistoryFiles()
                 && status.logBytes() <= config.segmentBytes()
                 && status.logBytes() >= ROLLED_LOG_RATIO_MIN * limitBytes
                 && queues.trimIndex() >= rolledIndex
@@ -246,6 +245,10 @@ public final class LogRetention {
             rolledIndex = status.lastIndex();
             lastRollMillis = clock.millis();
         }
+    }
+
+    private boolean isFullWithHistoryFiles() {
+        return gate.rejectionReason().isPresent() && state.features().isOn(Feature.HISTORY_FILES);
     }
 
     private boolean hasJustRolled() {
@@ -446,6 +449,10 @@ public final class LogRetention {
         }
         long excessBytes = Math.max(0, usedBytes - (long) (targetRatio * logBytesMax));
         long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);
+        if (isFullWithHistoryFiles()) {
+            // The first segment can be larger than new ones. A trim that stays within its trimmed part frees nothing.
+            oneTrimMax = (long) (RATIO_PER_TRIM_MAX * logBytesMax) + segmentBytes;
+        }
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
         // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
         // space, and the number of bytes to free is out of date.

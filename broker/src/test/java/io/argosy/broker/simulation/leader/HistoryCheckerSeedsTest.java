@@ -62,7 +62,8 @@ class HistoryCheckerSeedsTest {
         154_965_896,
         1_861,
         1_370,
-        157_853_469
+        157_853_469,
+        310_000_541
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
