@@ -60,6 +60,9 @@ public final class RemotingRouteHandler {
      */
     private static final int STANDARD_JSON_VERSION = 401;
 
+    /** The version number of RocketMQ 4.9.8, whose heartbeat follows each route refresh after one second. */
+    private static final int VERSION_4_9_8 = 409;
+
     private final RouteSource source;
     private final RouteEncoder encoder;
     private final RemotingAccessControl accessControl;
@@ -175,7 +178,7 @@ public final class RemotingRouteHandler {
         encoder.runWhenRouteIsFresh(RemotingRequest.toGrpcResource(topic), () -> {
             List<TopicQueues> places = queuesPerBrokerGroup(topic);
             if (!places.isEmpty()) {
-                request.respondOk(formatRouteJson(places, quoted));
+                request.respondOk(formatRouteJson(places, quoted, request.frame.version() == VERSION_4_9_8));
                 return;
             }
             String hint = "; no running broker group has topic.autoCreate on, so use 'argosy topic create'";
@@ -213,7 +216,13 @@ public final class RemotingRouteHandler {
                 .toList();
     }
 
-    private static String formatRouteJson(List<TopicQueues> places, boolean quoted) {
+    /**
+     * Formats a route, in which the ID of an unavailable replica leads to an available one.
+     *
+     * @param listsFailedReplicas whether to list their addresses under spare IDs, which get only heartbeats. A heartbeat
+     *     that times out closes its connection, on which pulls would otherwise wait for another 30 seconds (ADR 19)
+     */
+    static String formatRouteJson(List<TopicQueues> places, boolean quoted, boolean listsFailedReplicas) {
         List<String> brokers = new ArrayList<>();
         List<String> queues = new ArrayList<>();
         for (TopicQueues place : places) {
@@ -224,6 +233,13 @@ public final class RemotingRouteHandler {
             group.replicas()
                     .forEach(replica -> addresses.add(
                             formatAddressJson(replica.id(), isAvailable(group, replica) ? replica : first, quoted)));
+            if (listsFailedReplicas) {
+                int lastId =
+                        group.replicas().stream().mapToInt(Replica::id).max().orElseThrow();
+                group.replicas().stream()
+                        .filter(replica -> !replica.connected())
+                        .forEach(replica -> addresses.add(formatAddressJson(lastId + replica.id(), replica, quoted)));
+            }
             brokers.add(formatBrokerJson(group.name(), addresses));
             int permission = toPermissionBits(place.permission());
             queues.add(formatQueueJson(group.name(), place.queueCount(), permission));
