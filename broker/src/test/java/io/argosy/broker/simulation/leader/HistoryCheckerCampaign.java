@@ -185,9 +185,14 @@ public final class HistoryCheckerCampaign {
             eventCount.addAndGet(trial.eventCount());
             trial.counts().forEach((event, count) -> transactionCounts.merge(event, count, Long::sum));
             checksumsBySeed.put(seed, trial.checksum());
-            if (trial.violatedRule().isPresent()
-                    && violationCountsByRule.merge(trial.violatedRule().get(), 1, Integer::sum) == 1) {
-                System.out.println(ScriptShrinker.shrinkFailure(trial).describe());
+            if (trial.violatedRule().isPresent()) {
+                // Shrinking is slow, so only the first violation of a rule gets a history.
+                boolean first = violationCountsByRule.merge(trial.violatedRule().get(), 1, Integer::sum) == 1;
+                System.out.println(
+                        first
+                                ? ScriptShrinker.shrinkFailure(trial).describe()
+                                : "seed " + seed + " violates "
+                                        + trial.violatedRule().get() + " too");
             }
         }
     }
