@@ -56,6 +56,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      *       {@link PartialRequest}.
      *   <li>Any other call starts with null, {@link #SIZE_LIMITED_STREAM_TAG}, {@link #TIME_LIMITED_STREAM_TAG} or the user's {@link ByteBudget}. It
      *       then gets a {@link StreamMessageMemoryTracker}.
+     *   <li>A rejected send keeps {@link #DISCARDED_STREAM_TAG}.
      * </ul>
      */
     private final Http2Connection.PropertyKey streamStateKey;

@@ -63,6 +63,9 @@ public final class RemotingRouteHandler {
     /** The version number of RocketMQ 4.9.8, whose heartbeat follows each route refresh after one second. */
     private static final int VERSION_4_9_8 = 409;
 
+    /** Above all replica IDs, so that no pull response suggests a spare ID. */
+    private static final int SPARE_ID_OFFSET = 1024;
+
     private final RouteSource source;
     private final RouteEncoder encoder;
     private final RemotingAccessControl accessControl;
@@ -219,7 +222,7 @@ public final class RemotingRouteHandler {
     /**
      * Formats a route, in which the ID of an unavailable replica leads to an available one.
      *
-     * @param listsFailedReplicas whether to list their addresses under spare IDs, which get only heartbeats. A heartbeat
+     * @param listsFailedReplicas whether to list their addresses under spare IDs, which get no pulls. A heartbeat
      *     that times out closes its connection, on which pulls would otherwise wait for another 30 seconds (ADR 19)
      */
     static String formatRouteJson(List<TopicQueues> places, boolean quoted, boolean listsFailedReplicas) {
@@ -234,11 +237,10 @@ public final class RemotingRouteHandler {
                     .forEach(replica -> addresses.add(
                             formatAddressJson(replica.id(), isAvailable(group, replica) ? replica : first, quoted)));
             if (listsFailedReplicas) {
-                int lastId =
-                        group.replicas().stream().mapToInt(Replica::id).max().orElseThrow();
                 group.replicas().stream()
                         .filter(replica -> !replica.connected())
-                        .forEach(replica -> addresses.add(formatAddressJson(lastId + replica.id(), replica, quoted)));
+                        .forEach(replica ->
+                                addresses.add(formatAddressJson(SPARE_ID_OFFSET + replica.id(), replica, quoted)));
             }
             brokers.add(formatBrokerJson(group.name(), addresses));
             int permission = toPermissionBits(place.permission());

@@ -25,7 +25,7 @@ final class RemotingRouteHandlerTest {
     @Test
     void failedReplicaIsListedOnlyUnderAnIdThatNoPullUses() {
         assertThat(route(false, true))
-                .contains("{0:\"one:81\",1:\"one:81\",2:\"one:81\",3:\"three:83\",5:\"two:82\"}")
+                .contains("{0:\"one:81\",1:\"one:81\",2:\"one:81\",3:\"three:83\",1026:\"two:82\"}")
                 .containsOnlyOnce("two:82");
         assertThat(route(false, false)).doesNotContain("two:82");
     }
