@@ -449,7 +449,7 @@ public final class LogRetention {
         }
         long excessBytes = Math.max(0, usedBytes - (long) (targetRatio * logBytesMax));
         long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);
-        if (isFullWithHistoryFiles()) {
+        if (isFullWithHistoryFiles() && messageLog.trimIndexToFree(oneTrimMax) <= queues.trimIndex()) {
             // The first segment can be larger than new ones. A trim that stays within its trimmed part frees nothing.
             oneTrimMax = (long) (RATIO_PER_TRIM_MAX * logBytesMax) + segmentBytes;
         }
