@@ -449,11 +449,11 @@ public final class LogRetention {
         }
         long excessBytes = Math.max(0, usedBytes - (long) (targetRatio * logBytesMax));
         long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);
-        if (isFullWithHistoryFiles() && messageLog.trimIndexToFree(oneTrimMax) <= queues.trimIndex()) {
-            // The first segment can be larger than new ones. A trim that stays within its trimmed part frees nothing.
-            oneTrimMax = (long) (RATIO_PER_TRIM_MAX * logBytesMax) + segmentBytes;
-        }
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
+        if (isFullWithHistoryFiles() && index <= queues.trimIndex()) {
+            // The first segment can be larger than new ones. A trim that stays within its trimmed part frees nothing.
+            index = messageLog.trimIndexToFree(excessBytes + segmentBytes);
+        }
         // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
         // space, and the number of bytes to free is out of date.
         return raft.status().logBytes() < status.logBytes() ? 0 : index;

@@ -63,7 +63,8 @@ class HistoryCheckerSeedsTest {
         1_861,
         1_370,
         157_853_469,
-        310_000_541
+        310_000_541,
+        310_004_925
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
