@@ -47,8 +47,9 @@ final class HistoryPlanner {
      * The state of the log.
      *
      * @param indexToFree returns the trim index that frees a number of bytes
+     * @param isFull whether sends are rejected. Trimmed entries then count as kept, because a large segment can hold them
      */
-    record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree) {
+    record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree, boolean isFull) {
 
         /** Estimates the size of the existing entries up to the index. */
         long positionOf(long index) {
@@ -119,7 +120,7 @@ final class HistoryPlanner {
 
         // Segments that are being deleted, and entries that are newer than the measurements, are no deleted data.
         // The first index of the log is always at position 0, so the entry after it shows where these segments end.
-        long trimmedBytes = log.positionOf(log.movedIndex + 2) / log.segmentBytes * log.segmentBytes;
+        long trimmedBytes = log.isFull ? 0 : log.positionOf(log.movedIndex + 2) / log.segmentBytes * log.segmentBytes;
         long garbageBytes = log.positionOf(check.appliedIndex()) - trimmedBytes - retainedBytes;
         long firstSegmentEnd = Math.max(log.movedIndex + 1, log.indexToFree.applyAsLong(log.segmentBytes));
         long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.limitBytes());

@@ -169,7 +169,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 dependencies.raft().status().logBytes(),
                 dependencies.config().segmentBytes(),
                 movedIndex,
-                dependencies.log()::trimIndexToFree);
+                dependencies.log()::trimIndexToFree,
+                gate.rejectionReason().isPresent());
         HistoryPlanner.Move move = HistoryPlanner.planMove(check, logState, policy.backlogs());
         long savedBytes = state.savedMessages().totalBytes();
         gate.setMoveSeconds(HistoryPlanner.secondsToMove(

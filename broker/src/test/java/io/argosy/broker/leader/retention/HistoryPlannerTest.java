@@ -29,7 +29,7 @@ class HistoryPlannerTest extends HistoryFixture {
 
     private long plannedIndex(double usedRatio, long indexBySize) {
         var log = new HistoryPlanner.Log(
-                leader.raft.status().logBytes(), SEGMENT_BYTES, 0, leader.messageLog::trimIndexToFree);
+                leader.raft.status().logBytes(), SEGMENT_BYTES, 0, leader.messageLog::trimIndexToFree, false);
         return HistoryPlanner.planMove(check(usedRatio, indexBySize), log, TrimFixture.backlogs(leader))
                 .upToIndex();
     }

@@ -64,7 +64,8 @@ class HistoryCheckerSeedsTest {
         1_370,
         157_853_469,
         310_000_541,
-        310_004_925
+        310_004_925,
+        320_000_829
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
