@@ -44,7 +44,7 @@ final class EarlySendRejectorTest {
                     call.reject(Code.OK, "done");
                 },
                 (call, headers) -> new ServerCall.Listener<ByteString>() {},
-                System::nanoTime);
+                () -> 0);
         client = connect();
         assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);
         handledCalls.get(0).rejectSendsFor(TimeUnit.HOURS.toNanos(1));

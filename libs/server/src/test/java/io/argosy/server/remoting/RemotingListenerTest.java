@@ -109,11 +109,11 @@ class RemotingListenerTest {
 
             assertThat(response.code()).isZero();
             assertThat(response.opaque()).isEqualTo(5);
-            // The first name leads to the leader, and that of a dead replica to a living one.
+            // The first name leads to the leader, and that of a dead replica to a living one. 4.9.8 gets a spare ID.
             assertThat(response.body().toStringUtf8())
                     .contains(
-                            "{\"brokerAddrs\":{\"0\":\"b2:10911\",\"1\":\"b1:10911\",\"2\":\"b2:10911\",\"3\":\"b2:10911\"},"
-                                    + "\"brokerName\":\"g1\",\"cluster\":\"argosy\"}")
+                            "{\"brokerAddrs\":{\"0\":\"b2:10911\",\"1\":\"b1:10911\",\"2\":\"b2:10911\",\"3\":\"b2:10911\","
+                                    + "\"1027\":\"b3:10911\"},\"brokerName\":\"g1\",\"cluster\":\"argosy\"}")
                     .contains("{\"brokerAddrs\":{\"0\":\"b1:10911\"},\"brokerName\":\"g1/2\"")
                     .contains("{\"brokerAddrs\":{\"0\":\"b2:10911\"},\"brokerName\":\"g1/3\"")
                     .contains(
