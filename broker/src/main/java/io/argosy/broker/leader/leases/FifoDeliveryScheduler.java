@@ -251,14 +251,19 @@ final class FifoDeliveryScheduler {
         return scan;
     }
 
+    /** Returns the first offset of the lookup in progress. */
+    long scanStartOffset() {
+        return scan.orElseThrow().from;
+    }
+
     /**
      * Adds the messages that an index lookup has found to their message groups (ordering keys).
      *
-     * @param first the offset of the message that the first hash belongs to; earlier messages need no delivery
+     * @param first the offset of the message that the first hash belongs to; earlier offsets of the lookup have no messages
      * @param hashes the message group hashes of consecutive messages; 0 for a message without a group
      */
     void onScanned(long first, List<Integer> hashes) {
-        long from = scan.orElseThrow().from;
+        long from = scanStartOffset();
         scan = Optional.empty();
         if (scanIsStale) {
             scanIsStale = false;
@@ -267,10 +272,10 @@ final class FifoDeliveryScheduler {
         int windowMax = memory.isFull() ? OFFSET_CACHE_INITIAL_SIZE : OFFSET_CACHE_SIZE_MAX;
         long to = Math.max(from, first + hashes.size());
         boolean ahead = from <= scanEndOffset;
-        for (long offset : List.copyOf(offsetsWithUnknownMessageGroup.subSet(first, to))) {
+        for (long offset : List.copyOf(offsetsWithUnknownMessageGroup.subSet(from, to))) {
             offsetsWithUnknownMessageGroup.remove(offset);
             memory.release(BYTES_PER_IN_FLIGHT_MESSAGE);
-            PendingMessageGroup group = group(hashes.get((int) (offset - first)));
+            PendingMessageGroup group = group(offset < first ? REMOVED_HASH : hashes.get((int) (offset - first)));
             markInFlight(group, offset);
             onGroupChanged(group);
         }

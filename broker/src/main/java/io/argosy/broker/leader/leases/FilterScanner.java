@@ -55,24 +55,29 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
      * The hashes of the message groups (ordering keys) of consecutive messages in a queue.
      *
      * @param minOffset the queue's oldest retained offset
-     * @param firstOffset the offset of the message that the first hash belongs to
+     * @param firstOffset the offset of the message that the first hash belongs to. The scanned offsets before it have no
+     *     messages
      */
     record GroupHashes(long minOffset, long firstOffset, List<Integer> hashes) {}
 
-    /** Reads from the queue index. Must be called on a worker thread. */
+    /** Reads from the queue index, and passes a leading gap of any length. Must be called on a worker thread. */
     GroupHashes readMessageGroupHashes(int topicId, int queueId, long from, long limit) {
-        long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
+        long start = Math.max(from, queueMessages.minOffset(topicId, queueId));
+        long[] first = {start};
         List<Integer> hashes = new ArrayList<>();
-        int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_BATCH_SIZE);
-        queueMessages.visitMessageGroupHashes(topicId, queueId, first, maxCount, (offset, hash) -> {
-            while (hashes.size() < Math.min(maxCount, offset - first + 1)) {
-                hashes.add(
-                        first + hashes.size() == offset
-                                ? Math.max(hash, FifoDeliveryScheduler.REMOVED_HASH + 1)
-                                : FifoDeliveryScheduler.REMOVED_HASH);
+        int maxCount = (int) Math.min(Math.max(0, limit - start), INDEX_BATCH_SIZE);
+        queueMessages.visitMessageGroupHashes(topicId, queueId, start, maxCount, (offset, hash) -> {
+            if (hashes.isEmpty()) {
+                first[0] = Math.min(offset, limit);
+            }
+            if (offset < Math.min(limit, first[0] + INDEX_BATCH_SIZE)) {
+                while (first[0] + hashes.size() < offset) {
+                    hashes.add(FifoDeliveryScheduler.REMOVED_HASH);
+                }
+                hashes.add(Math.max(hash, FifoDeliveryScheduler.REMOVED_HASH + 1));
             }
         });
-        return new GroupHashes(queueMessages.minOffset(topicId, queueId), first, hashes);
+        return new GroupHashes(queueMessages.minOffset(topicId, queueId), first[0], hashes);
     }
 
     private final class QueueScan {

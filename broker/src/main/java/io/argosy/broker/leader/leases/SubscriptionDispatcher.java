@@ -564,6 +564,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * in a queue.
      *
      * @param minOffset the queue's oldest retained offset
+     * @param first the end of the gap in which the lookup began, if any; otherwise its first retained offset
      * @param hashes the message group hash of each message, starting at offset {@code first}; 0 for a message without a
      *     group
      */
@@ -571,7 +572,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         QueueDeliveryState queue = leases.queue(queueId);
         FifoDeliveryScheduler groups = queue.fifoScheduler.orElseThrow();
         leases.dropBelow(queueId, minOffset);
+        long gapStart = Math.max(minOffset, groups.scanStartOffset());
         groups.onScanned(first, hashes);
+        if (gapStart < first) {
+            leases.skipGaps(queueId, List.of(new OffsetInterval(gapStart, first)));
+        }
         if (hashes.contains(FifoDeliveryScheduler.REMOVED_HASH)) {
             // A removed message would block all message groups until its retry delay ends.
             leases.skipGaps(

@@ -28,7 +28,6 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.wire.protocol.ClientRpcMethod;
-import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,7 +147,7 @@ class GapConsumingTest extends ConsumerGroupFixture {
         send("held");
         Message held = receive(1).messages().get(0);
         for (String id : List.of("middle", "last")) {
-            GapFixture.appendOffsets(leader, TOPIC, LongRun.ENABLED ? 20_000_000 : 2_500_000);
+            GapFixture.appendOffsets(leader, TOPIC, 20_000_000);
             send(id);
         }
         remove(offset -> false);
@@ -165,6 +164,28 @@ class GapConsumingTest extends ConsumerGroupFixture {
         ids.addAll(consumeAvailable());
 
         assertThat(ids).containsExactly("middle", "last");
+        assertNoLag();
+    }
+
+    /** The blocked message group has more messages than the scheduler caches, so a second scan crosses the gap too. */
+    @Test
+    void fifoScansPassAGapInOneStepWhileAnEarlierMessageIsUnacknowledged() {
+        createTopic(Reader.FIFO);
+        send("held");
+        Message held = receive(1).messages().get(0);
+        String[] waiting = IntStream.range(0, 40).mapToObj(i -> "M" + i).toArray(String[]::new);
+        send(waiting);
+        GapFixture.appendOffsets(leader, TOPIC, 20_000_000);
+        send("last");
+        remove(offset -> false);
+
+        long start = loop.submittedTaskCount();
+        assertThat(consumeAvailable()).isEmpty();
+        assertThat(loop.submittedTaskCount() - start).as("tasks while blocked").isLessThan(50);
+
+        assertThat(acknowledge(held)).isEqualTo(Code.OK);
+        assertThat(consumeAvailable()).hasSize(41).startsWith(waiting).endsWith("last");
+        assertThat(loop.submittedTaskCount() - start).as("all tasks").isLessThan(1000);
         assertNoLag();
     }
 

@@ -20,11 +20,18 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     private Runnable afterIteration = () -> {};
     private long nanoTime = 1_000_000_000L;
     private long nextSequence;
+    private long submittedTaskCount;
     private long epochMillis = 1_700_000_000_000L;
 
     @Override
     public void execute(Runnable task) {
+        submittedTaskCount++;
         tasks.addLast(task);
+    }
+
+    /** A measure of work that does not depend on the speed of the host. */
+    public long submittedTaskCount() {
+        return submittedTaskCount;
     }
 
     @Override
