@@ -327,11 +327,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     private Optional<String> admitCommitter(
             Caller caller, Membership claimed, KafkaGroup<?> group, Set<QueueName> queues, boolean transactional) {
         checkUndoneMember(caller, claimed, group);
-        if (!group.admitCommit(claimed, queues, transactional)) {
-            return Optional.empty();
-        }
         KafkaGroup.Session session =
-                group.requireMember(new MemberName(claimed.member().memberId(), ""));
+                group.admitCommit(claimed, queues, transactional).orElse(null);
         // Java repeats a commit of undone offsets once it has joined again, and these offsets have no leader epoch.
         if (session instanceof ReconcilingSession joined
                 && !joined.hasStarted
@@ -339,7 +336,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                         caller, claimed.group(), progress.loop().nanoTime())) {
             throw group.unknownMember();
         }
-        return Optional.of(KafkaMembership.listedIdOf(session.toMember()));
+        return Optional.ofNullable(session).map(member -> KafkaMembership.listedIdOf(member.toMember()));
     }
 
     /** Returns whether this broker group coordinates consumer groups and transactions. Thread-safe. */

@@ -95,9 +95,9 @@ abstract sealed class KafkaGroup<S extends KafkaGroup.Session> permits Rebalanci
     /**
      * Throws unless the caller may commit offsets of the queues now.
      *
-     * @return whether the caller is a member
+     * @return the caller's session; empty if the caller is not a member
      */
-    abstract boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional);
+    abstract Optional<S> admitCommit(Membership membership, Set<QueueName> queues, boolean transactional);
 
     abstract void leave(List<MemberName> leaving, GroupCompletion<List<Optional<GroupError>>> completion);
 

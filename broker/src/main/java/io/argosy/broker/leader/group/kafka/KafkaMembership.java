@@ -36,9 +36,6 @@ public final class KafkaMembership implements KafkaMembers {
     /** Kafka's console consumer makes up such a name and never returns, so no messages are kept for it. */
     private static final Pattern THROWAWAY_GROUP = Pattern.compile("console-consumer-\\d+");
 
-    /** Member IDs appear in logs and in a {@link ClientKey}. */
-    private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
-
     private record NamedClient(String user, String clientName) {}
 
     /** A member must be unregistered before any of these change. */
@@ -221,10 +218,16 @@ public final class KafkaMembership implements KafkaMembers {
                 : Optional.empty();
     }
 
-    /** Returns the start of a member ID, by which operators recognize the application. */
+    /**
+     * Returns the start of a member ID, by which operators recognize the application. It is printable ASCII, because member IDs
+     * appear in logs and in a {@link ClientKey}.
+     */
     static String idPrefixOf(String name) {
-        String shortened = name.substring(0, Math.min(name.length(), GroupCoordinatorApi.ID_PREFIX_CHARS_MAX));
-        return UNPRINTABLE.matcher(shortened).replaceAll("_") + "-";
+        StringBuilder prefix = new StringBuilder();
+        name.substring(0, Math.min(name.length(), GroupCoordinatorApi.ID_PREFIX_CHARS_MAX))
+                .codePoints()
+                .forEach(point -> prefix.appendCodePoint(point >= ' ' && point <= '~' ? point : '_'));
+        return prefix.append('-').toString();
     }
 
     /** Returns the name that operators see. An ID that the consumer has chosen itself is random, so it gets the usual prefix. */

@@ -300,18 +300,18 @@ final class RebalancingGroup extends KafkaGroup<MemberSession> {
 
     /** Members still own their queues while they are asked to join. A producer cannot retry during a rebalance. */
     @Override
-    boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional) {
+    Optional<MemberSession> admitCommit(Membership membership, Set<QueueName> queues, boolean transactional) {
         if (isCommitOfNonMember(membership, !members.isEmpty(), transactional)) {
-            return false;
+            return Optional.empty();
         }
         if (generation == 0) {
             throw error(Reason.NO_GENERATION, "has no generation: join it first");
         }
-        renewSession(membership);
+        MemberSession member = renewSession(membership);
         if (!transactional) {
             rejectDuring(Phase.ASSIGNING);
         }
-        return true;
+        return Optional.of(member);
     }
 
     @Override

@@ -425,12 +425,13 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
 
     /** An older epoch is valid for the partitions that the member has owned since then. */
     @Override
-    boolean admitCommit(Membership membership, Set<QueueName> queues, boolean transactional) {
+    Optional<ReconcilingSession> admitCommit(Membership membership, Set<QueueName> queues, boolean transactional) {
         if (isCommitOfNonMember(membership, !members.isEmpty(), transactional)) {
-            return false;
+            return Optional.empty();
         }
-        MemberState state = requireMember(new MemberName(membership.member().memberId(), ""))
-                .state();
+        ReconcilingSession session =
+                requireMember(new MemberName(membership.member().memberId(), ""));
+        MemberState state = session.state();
         int claimed = membership.generation();
         if (claimed != state.epoch()
                 && !(claimed < state.epoch() && ownedSince(state, claimed).containsAll(queues))) {
@@ -438,7 +439,7 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
                     transactional ? Reason.STALE_GENERATION : Reason.STALE_EPOCH,
                     "has this member in epoch " + state.epoch() + ", and its partitions may have moved");
         }
-        return true;
+        return Optional.of(session);
     }
 
     private static Set<QueueName> ownedSince(MemberState state, int epoch) {
