@@ -1,9 +1,11 @@
 package io.argosy.raft;
 
+import io.argosy.wire.name.ReplicaIdRange;
+
 /** A replica's ID within its Raft group: 1 to 1023, chosen by the operator and never reused (R37). */
 public record ReplicaId(int value) implements Comparable<ReplicaId> {
 
-    public static final int MAX = 1023;
+    public static final int MAX = ReplicaIdRange.MAX;
 
     public ReplicaId {
         if (value < 1 || value > MAX) {

@@ -5,6 +5,7 @@ import static io.argosy.proto.v2.MessagingServiceGrpc.getQueryRouteMethod;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteRequest;
 import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.name.ReplicaIdRange;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.GrpcClientType;
 import io.argosy.wire.route.RouteEncoder;
@@ -64,7 +65,7 @@ public final class RemotingRouteHandler {
     private static final int VERSION_4_9_8 = 409;
 
     /** Above all replica IDs, so that no pull response suggests a spare ID. */
-    private static final int SPARE_ID_OFFSET = 1024;
+    private static final int SPARE_ID_OFFSET = ReplicaIdRange.MAX + 1;
 
     private final RouteSource source;
     private final RouteEncoder encoder;

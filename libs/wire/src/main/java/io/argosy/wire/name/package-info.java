@@ -1,5 +1,5 @@
 /**
- * The rules for topic and consumer group names, namespaces, message attributes and network addresses
+ * The rules for topic and consumer group names, namespaces, message attributes, replica IDs and network addresses
  * (docs/internals/protocol.md, section 5). All classes are stateless or immutable.
  */
 @NullMarked
