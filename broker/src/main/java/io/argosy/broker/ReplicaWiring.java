@@ -203,7 +203,7 @@ final class ReplicaWiring {
      */
     RaftServer startReplica(List<ServerServiceDefinition> relays, ComponentLifecycle lifecycle) {
         relays.forEach(peerServices::add);
-        context.clock.recordLastKnownTime(state.machine().entryTimeMillis());
+        state.machine().reportEntryTimeTo(context.clock::recordLastKnownTime);
         RaftServer raft = startRaft();
         lifecycle.onStop("raft", raft);
         node.attach(raft);

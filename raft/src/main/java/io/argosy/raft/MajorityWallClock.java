@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * in which case it follows the majority (R62). One wrong clock out of three therefore does not affect the group's time.
  *
  * <p>With only two replicas it is unknown which clock is wrong, so the time continues as before. After a start there is
- * no such time, and the earlier clock is used: a late delivery can be made up for, but an early one cannot be undone.
+ * no such time until two clocks agree. The earlier clock is then used, unless {@link #recordLastKnownTime} has shown that
+ * it is slow: a late delivery can be made up for, but an early one cannot be undone (ADR 75).
  *
  * <p>The only voter of a group follows its local clock, but ignores jumps that are reverted within 30 s. Otherwise, a
  * message delivered while the clock was briefly an hour ahead would stay invisible for an hour. Thread-safe.
@@ -45,6 +46,10 @@ public final class MajorityWallClock implements InstantSource {
      * reported time can be behind by the round-trip time.
      */
     private static final long ROUND_TRIP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    /** How far a correct clock's sample can be behind a time that another replica has written to the log. */
+    private static final long KNOWN_TIME_TOLERANCE_MILLIS =
+            SKEW_MILLIS_MAX + TimeUnit.NANOSECONDS.toMillis(ROUND_TRIP_NANOS_MAX);
 
     private static final long SAMPLE_TTL_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
@@ -103,6 +108,8 @@ public final class MajorityWallClock implements InstantSource {
     private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
     /** The lower bound from {@link #recordLastKnownTime}, as an offset from the monotonic clock. */
     private long offsetMillisMin = Long.MIN_VALUE;
+    /** Whether the time no longer depends on a choice between two clocks that have disagreed since the start. */
+    private boolean settled;
 
     private boolean onlyVoter;
     private OptionalLong skewedSinceNanos = OptionalLong.empty();
@@ -204,8 +211,9 @@ public final class MajorityWallClock implements InstantSource {
     }
 
     /** Confirms the time without a comparison, for a group in which none is possible. */
-    public void confirm() {
+    public synchronized void confirm() {
         confirmed = true;
+        settled = true;
     }
 
     /** Sets whether this replica is the only voter, whose clock needs no confirmation by a peer. */
@@ -216,9 +224,16 @@ public final class MajorityWallClock implements InstantSource {
         }
     }
 
-    /** Supplies a past value of the Raft group's time. At the first comparison, a clock before this time is wrong. */
+    /**
+     * Supplies a past value of the Raft group's time. If two clocks have disagreed since the start, and the earlier one
+     * is before this time, the later one is used from now on.
+     */
     public synchronized void recordLastKnownTime(long millis) {
-        offsetMillisMin = millis - testAdvanceMillis - monotonicMillis(nanoClock.getAsLong()) - SKEW_MILLIS_MAX;
+        if (!settled) {
+            long knownOffset = millis - testAdvanceMillis - monotonicMillis(nanoClock.getAsLong());
+            offsetMillisMin = Math.max(offsetMillisMin, knownOffset - KNOWN_TIME_TOLERANCE_MILLIS);
+            compareWithPeers();
+        }
     }
 
     /**
@@ -240,7 +255,10 @@ public final class MajorityWallClock implements InstantSource {
      */
     public synchronized void compareWithPeers() {
         long nanos = nanoClock.getAsLong();
-        samples.values().removeIf(response -> nanos - response.sampledNanos > SAMPLE_TTL_NANOS);
+        // The only sample is kept while recordLastKnownTime can still select it.
+        if (settled || samples.size() > 1) {
+            samples.values().removeIf(response -> nanos - response.sampledNanos > SAMPLE_TTL_NANOS);
+        }
         ClockOffset now = offset;
         long ownOffset = localWallClockOffsetMillis(nanos);
         long[] offsets = LongStream.concat(
@@ -261,7 +279,7 @@ public final class MajorityWallClock implements InstantSource {
         long low = offsets[(offsets.length - 1) / 2];
         long high = offsets[offsets.length / 2];
         // The two medians differ only if the number of clocks is even.
-        boolean useLow = confirmed
+        boolean useLow = settled
                 ? Math.abs(low - now.offsetMillis) <= Math.abs(high - now.offsetMillis)
                 : low >= offsetMillisMin;
         long most = useLow ? low : high;
@@ -277,7 +295,8 @@ public final class MajorityWallClock implements InstantSource {
         } else {
             followLastingJump(ownOffset, nanos);
         }
-        confirm();
+        confirmed = true;
+        settled |= high - low <= SKEW_MILLIS_MAX;
         logSkew(nanos);
     }
 

@@ -171,6 +171,65 @@ class MajorityWallClockTest {
         }
     }
 
+    /** The state on disk can be old or empty. The newer entries are applied only after an election. */
+    @Test
+    void entryThatIsAppliedAfterTheFirstComparisonOverrulesASlowClock() {
+        for (long localSkew : new long[] {0, -HOUR}) {
+            startBesidePeer(localSkew, -HOUR - localSkew);
+            assertThat(clock.millis()).isEqualTo(nowMillis - HOUR);
+
+            clock.recordLastKnownTime(nowMillis - 60_000);
+
+            assertThat(clock.millis()).isEqualTo(nowMillis);
+            advanceTime(2 * HOUR);
+            clock.recordLastKnownTime(nowMillis - 2 * HOUR);
+            assertThat(clock.millis()).isEqualTo(nowMillis);
+        }
+    }
+
+    /** Another peer can elect this replica before it has answered a request for its time. */
+    @Test
+    void entryOverrulesASlowClockAfterThePeerHasBecomeUnreachable() {
+        startBesidePeer(-HOUR, 0);
+        skewMillisByPeer.clear();
+        advanceTime(60_000);
+
+        clock.recordLastKnownTime(nowMillis - 60_000);
+
+        assertThat(clock.millis()).isBetween(nowMillis - 1, nowMillis);
+    }
+
+    /** The entry's time is ahead by the tolerated skew, and the peer's response was slow. */
+    @Test
+    void entryThatIsSlightlyAheadDoesNotSelectAFastClock() {
+        startBesidePeer(HOUR, -1_000);
+
+        clock.recordLastKnownTime(nowMillis + MajorityWallClock.SKEW_MILLIS_MAX);
+
+        assertThat(clock.millis()).isEqualTo(nowMillis - 1_000);
+    }
+
+    /** Such entries remain from a period in which most clocks were fast. */
+    @Test
+    void entryFromTheFutureDoesNotOverruleClocksThatHaveAgreed() {
+        startBesidePeer(0, 0);
+        skewMillisByPeer.put(2, DAY);
+        advanceTime(1_000);
+
+        clock.recordLastKnownTime(nowMillis + HOUR);
+        advanceTime(1_000);
+
+        assertThat(clock.millis()).isEqualTo(nowMillis);
+    }
+
+    private void startBesidePeer(long localSkew, long peerSkew) {
+        localSkewMillis = localSkew;
+        clock = newClock();
+        clock.recordLastKnownTime(0);
+        skewMillisByPeer.put(2, peerSkew);
+        samplePeers();
+    }
+
     @Test
     void fastClockLosesTheFirstComparisonHoweverLateThatIs() {
         localSkewMillis = HOUR;

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -300,6 +301,15 @@ public final class BrokerStateMachine implements StateMachine {
     /** Registers a listener that gets each applied batch on the applier thread, once its effects are visible. */
     public void onApplied(Consumer<List<LogEntry>> listener) {
         applyListeners.add(listener);
+    }
+
+    /**
+     * Reports the entry time to the listener now, and after each applied batch. The listener runs before those of
+     * {@link #onApplied}, and therefore before a new leader begins to serve.
+     */
+    public void reportEntryTimeTo(LongConsumer listener) {
+        listener.accept(entryTimeMillis);
+        applyListeners.add(0, entries -> listener.accept(entryTimeMillis));
     }
 
     /**

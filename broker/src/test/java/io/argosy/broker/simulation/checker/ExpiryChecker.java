@@ -10,6 +10,9 @@ import java.util.function.LongSupplier;
 /**
  * Checks {@link Rule#EXPIRED} and {@link Rule#NOT_EXPIRED}. A time to live begins between the request that makes the
  * message deliverable and the moment when a replica adds it to its queue, so each deadline has two bounds.
+ *
+ * <p>While a leader cannot tell that its time is slow, messages expire late by that lag. The messages that it adds to
+ * their queues get a deadline that is early by the lag.
  */
 public final class ExpiryChecker {
 
@@ -17,6 +20,10 @@ public final class ExpiryChecker {
     private final Map<String, Long> defaultTtlMillisByTopic = new HashMap<>();
     private final Map<String, Long> earliestStartMillisById = new HashMap<>();
     private final Set<String> discardingGroups = new HashSet<>();
+    private final Map<String, Long> lagMillisAtEnqueueById = new HashMap<>();
+    private final Set<Integer> laggingLeaders = new HashSet<>();
+    private long lagMillis;
+    private long lagEndMillis = Long.MIN_VALUE;
 
     ExpiryChecker(LongSupplier clock) {
         this.clock = clock;
@@ -30,6 +37,20 @@ public final class ExpiryChecker {
         discardingGroups.add(group);
     }
 
+    /** From now on, the replica may lead with a time that is slow by so much. A history has one wrong clock at most. */
+    public void permitClockLag(int replica, long millis) {
+        if (millis > 0) {
+            laggingLeaders.add(replica);
+            lagMillis = millis;
+        } else if (laggingLeaders.remove(replica)) {
+            lagEndMillis = clock.getAsLong();
+        }
+    }
+
+    private long permittedLagMillisSince(long millis) {
+        return !laggingLeaders.isEmpty() || millis <= lagEndMillis ? lagMillis : 0;
+    }
+
     boolean discardsExpired(String group) {
         return discardingGroups.contains(group);
     }
@@ -37,6 +58,14 @@ public final class ExpiryChecker {
     /** The producer sends the message, or commits it if it is transactional. */
     void onDeliveryRequested(SentMessage sent) {
         earliestStartMillisById.putIfAbsent(sent.id(), Math.max(clock.getAsLong(), sent.dueMillis()));
+    }
+
+    void onEnqueued(SentMessage sent) {
+        lagMillisAtEnqueueById.putIfAbsent(sent.id(), permittedLagMillisSince(earliestStartMillis(sent)));
+    }
+
+    private long earliestStartMillis(SentMessage sent) {
+        return earliestStartMillisById.getOrDefault(sent.id(), Long.MAX_VALUE);
     }
 
     private long ttlMillis(SentMessage sent) {
@@ -47,13 +76,14 @@ public final class ExpiryChecker {
         long ttl = ttlMillis(sent);
         return ttl > 0
                 && clock.getAsLong() + SendChecker.CLOCK_SKEW_MILLIS - ttl
-                        >= earliestStartMillisById.getOrDefault(sent.id(), Long.MAX_VALUE);
+                        >= earliestStartMillis(sent) - lagMillisAtEnqueueById.getOrDefault(sent.id(), 0L);
     }
 
     /** A leader has leased the message to a consumer, at the given time or later. */
     void onLeased(String reader, SendRecord send, long millis) {
         long ttl = ttlMillis(send.sent);
-        if (ttl > 0 && send.positionMatches(at -> millis > at.enqueuedMillis() + ttl + SendChecker.CLOCK_SKEW_MILLIS)) {
+        long earliestLeaderMillis = millis - Math.max(SendChecker.CLOCK_SKEW_MILLIS, permittedLagMillisSince(millis));
+        if (ttl > 0 && send.positionMatches(at -> earliestLeaderMillis > at.enqueuedMillis() + ttl)) {
             throw new RuleViolation(
                     Rule.EXPIRED,
                     send.sent.id(),

@@ -131,6 +131,7 @@ public final class HistoryChecker {
         addTraceLine(id + " is stored in " + topic + "/" + queue + " at " + offset, id);
         sends.onEnqueued(now, id, topic, queue, offset);
         SendRecord send = sends.recordOf(id);
+        expiry.onEnqueued(send.sent);
         deliveryChecker.onEnqueued(send, send.position.orElseThrow());
     }
 

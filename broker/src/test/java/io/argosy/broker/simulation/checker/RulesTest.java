@@ -428,6 +428,49 @@ class RulesTest {
     }
 
     @Test
+    void slowClockExcusesALateExpiryOnlyByItsLagAndWhileItIsUsed() {
+        HistoryChecker checker = checker();
+        checker.expiry().setDefaultTtl("t", 10_000);
+        sendAndStore(checker, "m1", "", 0);
+        checker.expiry().permitClockLag(1, 30_000);
+
+        assertThat(receiveAt(checker, 39_000)).isNull();
+        assertThat(receiveAt(checker, 42_000).rule()).isEqualTo(Rule.EXPIRED);
+
+        checker.expiry().permitClockLag(1, 60_000);
+        assertThat(receiveAt(checker, 43_000)).isNull();
+        checker.expiry().permitClockLag(1, 0);
+        assertThat(receiveAt(checker, 50_000).rule()).isEqualTo(Rule.EXPIRED);
+    }
+
+    private static RuleViolation receiveAt(HistoryChecker checker, long millis) {
+        return catchThrowableOfType(
+                RuleViolation.class,
+                () -> checker.setCurrentTime(millis).onReceiveAnswered("C1", millis, List.of("m1"), false));
+    }
+
+    @Test
+    void slowClockExcusesAnEarlyExpiryOnlyByItsLagAndForTheMessagesThatItDated() {
+        HistoryChecker checker = checker();
+        checker.expiry().setDefaultTtl("t", 60_000);
+        sendAndStore(checker, "before", "", 0);
+        checker.expiry().permitClockLag(1, 30_000);
+        sendAndStore(checker, "during", "", 1);
+        checker.expiry().permitClockLag(1, 0);
+        sendAndStore(checker.setCurrentTime(2_000), "after", "", 2);
+
+        assertThat(expireAt(checker, "during", 20_000).rule()).isEqualTo(Rule.NOT_EXPIRED);
+        assertThat(expireAt(checker, "during", 40_000)).isNull();
+        assertThat(expireAt(checker, "before", 40_000).rule()).isEqualTo(Rule.NOT_EXPIRED);
+        assertThat(expireAt(checker, "after", 40_000).rule()).isEqualTo(Rule.NOT_EXPIRED);
+    }
+
+    private static RuleViolation expireAt(HistoryChecker checker, String id, long millis) {
+        return catchThrowableOfType(
+                RuleViolation.class, () -> checker.setCurrentTime(millis).onDeadLetteredByTtl("g", id));
+    }
+
+    @Test
     void deliveriesMayNotExceedTheGroupsAttemptLimit() {
         HistoryChecker checker = checker();
         sendAndStore(checker, "m1", "", 0);

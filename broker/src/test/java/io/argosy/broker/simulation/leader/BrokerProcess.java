@@ -72,6 +72,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final LeaderWiring leader;
     private final Map<String, LeaderOnlyRpcMethod> rpcMethods;
     private final MajorityWallClock clock;
+    private final ClockEvidence clockEvidence = new ClockEvidence();
     private final long nanoTimeOffset;
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private final List<Consumer<ProposeResult>> waitingOperators = new ArrayList<>();
@@ -98,7 +99,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         this.log = new ReplicaLog(simulation.group(), this, random.split());
         this.state = ReplicatedState.of(store, machine.openHistoryDirectory());
         this.clock = new MajorityWallClock(machine, this::nanoTime);
-        clock.recordLastKnownTime(state.machine().entryTimeMillis());
+        state.machine().reportEntryTimeTo(clock::recordLastKnownTime);
         this.leader = new LeaderWiring(
                 new LeaderWiring.Dependencies(
                         "g1",
@@ -158,6 +159,8 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::sendTransactionChecks);
         runAfter(0, this::compareClockWithPeers);
+        reportPermittedClockLag();
+        state.machine().onApplied(entries -> reportPermittedClockLag());
     }
 
     MajorityWallClock clock() {
@@ -166,18 +169,33 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     private void compareClockWithPeers() {
         clock.compareWithPeers();
-        simulation.group().machines().forEach(this::sampleClock);
+        List<Machine> reachable = simulation.group().machines().stream()
+                .filter(this::canReadClockOf)
+                .toList();
+        reachable.stream()
+                .filter(other -> other != machine)
+                .forEach(other -> clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime()));
+        clockEvidence.onClocksRead(
+                reachable.stream().mapToLong(other -> simulation.timeOfDayMillis() - other.millis()));
+        reportPermittedClockLag();
         runAfter(simulation.periodicTaskIntervalNanos(VirtualTime.SECOND), this::compareClockWithPeers);
     }
 
-    private void sampleClock(Machine other) {
-        if (other != machine && simulation.reachableProcess(machine, other.id()).isPresent() && !other.isPaused()) {
-            clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
-        }
+    private boolean canReadClockOf(Machine other) {
+        return other == machine
+                || (simulation.reachableProcess(machine, other.id()).isPresent() && !other.isPaused());
+    }
+
+    private void reportPermittedClockLag() {
+        clockEvidence.onEntryTimeRead(
+                simulation.timeOfDayMillis() - state.machine().entryTimeMillis());
+        long lagMillis = alive && leadershipView().isLeader() ? clockEvidence.permittedLagMillis() : 0;
+        simulation.checker().expiry().permitClockLag(machine.id().value(), lagMillis);
     }
 
     void terminate() {
         alive = false;
+        reportPermittedClockLag();
         simulation.connections().onBrokerDied(this);
         waitingOperators.forEach(listener -> listener.accept(new ProposeResult.Indeterminate(log.term())));
     }

@@ -65,7 +65,8 @@ class HistoryCheckerSeedsTest {
         157_853_469,
         310_000_541,
         310_004_925,
-        320_000_829
+        320_000_829,
+        320_003_517
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */

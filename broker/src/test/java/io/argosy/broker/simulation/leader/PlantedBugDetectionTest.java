@@ -183,6 +183,13 @@ class PlantedBugDetectionTest {
                         "defaultMillis",
                         89_629),
                 new Fault(
+                        Rule.EXPIRED,
+                        "applied entries do not overrule a slow clock",
+                        "state/store/BrokerStateMachine.java",
+                        "applyListeners.add(0, entries -> listener.accept(entryTimeMillis));",
+                        "",
+                        320_003_517),
+                new Fault(
                         Rule.NOT_EXPIRED,
                         "messages expire ten seconds early",
                         "leader/leases/MessageDeadlines.java",
