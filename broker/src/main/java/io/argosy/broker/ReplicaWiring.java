@@ -161,8 +161,7 @@ final class ReplicaWiring {
                         creationQuotas(),
                         config.topics(),
                         config.consumerGroupExpiry(),
-                        RetentionConfig.of(
-                                directory.logLimit, context.raftConfig.storage().segmentBytes()),
+                        RetentionConfig.of(directory.logLimit),
                         loopFactory,
                         timers,
                         clientLimits.responseBudget(),

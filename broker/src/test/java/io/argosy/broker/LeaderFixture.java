@@ -150,6 +150,7 @@ public final class LeaderFixture {
             PreTrimHook beforeTrim,
             InstantSource time) {
         raft.becomeOnlyVoter();
+        raft.setSegmentBytes(segmentBytes);
         var dependencies = new LogRetention.Dependencies(
                 raft,
                 messageLog,
@@ -159,7 +160,7 @@ public final class LeaderFixture {
                 beforeTrim,
                 preTrimCopier(),
                 new CallingThread(),
-                RetentionConfig.of(capacity, segmentBytes),
+                RetentionConfig.of(capacity),
                 time);
         return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));
     }

@@ -12,6 +12,7 @@ import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.StateMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -19,9 +20,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -50,6 +54,10 @@ public final class SingleNodeRaft implements RaftNode {
     private int readCount;
     private long lastUnreadableIndex;
     private long logBytes;
+    private final NavigableSet<Long> segmentEnds = new TreeSet<>();
+    private long segmentBytes;
+    private long activeSegmentBytes;
+    private boolean trimsWholeSegments;
     private boolean applying;
     private boolean cacheEnabled = true;
     private final Set<Object> distinctReadBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -146,10 +154,22 @@ public final class SingleNodeRaft implements RaftNode {
         cacheEnabled = yes;
     }
 
+    /** Sets the size at which a segment is sealed from now on. By default, each entry is a segment. */
+    public synchronized void setSegmentBytes(long bytes) {
+        segmentBytes = bytes;
+    }
+
+    /** Keeps a partly trimmed segment, as a real log does. By default, a trimmed entry is unreadable at once. */
+    public synchronized void trimOnlyWholeSegments() {
+        trimsWholeSegments = true;
+    }
+
     /** Takes the log of another replica in place of its own, as after a snapshot; applies nothing. */
     public synchronized void replaceLog(List<LogEntry> log) {
         entries.clear();
+        segmentEnds.clear();
         logBytes = 0;
+        activeSegmentBytes = 0;
         log.forEach(this::append);
         firstIndex = log.get(0).index();
     }
@@ -255,6 +275,15 @@ public final class SingleNodeRaft implements RaftNode {
     private void append(LogEntry entry) {
         entries.add(entry);
         logBytes += entry.frameBytes();
+        activeSegmentBytes += entry.frameBytes();
+        if (activeSegmentBytes >= segmentBytes) {
+            sealSegment(entry.index());
+        }
+    }
+
+    private void sealSegment(long lastIndex) {
+        segmentEnds.add(lastIndex);
+        activeSegmentBytes = 0;
     }
 
     private long lastIndex() {
@@ -331,15 +360,17 @@ public final class SingleNodeRaft implements RaftNode {
 
     @Override
     public synchronized void trim(long upToIndex) {
-        while (firstIndex <= upToIndex && !entries.isEmpty()) {
+        long end = trimsWholeSegments ? Objects.requireNonNullElse(segmentEnds.floor(upToIndex), 0L) : upToIndex;
+        while (firstIndex <= end && !entries.isEmpty()) {
             logBytes -= entries.remove(0).frameBytes();
             firstIndex++;
         }
     }
 
-    /** Does nothing, because this log is trimmed by single entries. */
     @Override
-    public void rollSegment() {}
+    public synchronized void rollSegment() {
+        sealSegment(lastIndex());
+    }
 
     private final class Reader implements LogReader {
 
@@ -351,13 +382,21 @@ public final class SingleNodeRaft implements RaftNode {
         }
 
         @Override
-        public long trimIndexToFreeBytes(long bytes) {
+        public List<SegmentSummary> segments() {
             synchronized (SingleNodeRaft.this) {
-                long index = firstIndex;
-                for (long left = bytes; left > 0 && index < lastIndex(); index++) {
-                    left -= entries.get((int) (index - firstIndex)).frameBytes();
+                List<SegmentSummary> segments = new ArrayList<>();
+                long first = firstIndex;
+                long bytes = 0;
+                for (LogEntry entry : entries) {
+                    bytes += entry.frameBytes();
+                    if (segmentEnds.contains(entry.index())) {
+                        segments.add(new SegmentSummary(first, entry.index(), bytes));
+                        first = entry.index() + 1;
+                        bytes = 0;
+                    }
                 }
-                return index;
+                segments.add(new SegmentSummary(first, lastIndex(), bytes));
+                return segments;
             }
         }
 

@@ -25,6 +25,7 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
@@ -271,8 +272,8 @@ final class StoppedReplica implements AutoCloseable {
         }
 
         @Override
-        public long trimIndexToFreeBytes(long bytes) {
-            return log.trimIndexToFreeBytes(bytes);
+        public List<SegmentSummary> segments() {
+            return log.segments();
         }
 
         @Override

@@ -125,10 +125,10 @@ public interface RaftNode extends AutoCloseable {
         long firstIndex();
 
         /**
-         * Returns the index up to which the log must be trimmed to free the given number of bytes. The result is
-         * accurate to within one segment. May be called from any thread and does no disk I/O.
+         * Returns this replica's segments, oldest first. The last one takes new entries, and no trim deletes it. Other
+         * replicas can have other boundaries. May be called from any thread and does no disk I/O.
          */
-        long trimIndexToFreeBytes(long bytes);
+        List<SegmentSummary> segments();
 
         /**
          * Returns the term of a committed entry, or 0 for index 0. A replica's reader also knows the term of the entry

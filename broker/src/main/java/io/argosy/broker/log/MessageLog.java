@@ -5,6 +5,7 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.raft.SegmentSummary;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -45,9 +46,9 @@ public final class MessageLog {
         return raftLog.get().firstIndex();
     }
 
-    /** Returns the trim index that frees {@code bytes} locally, accurate to one segment. Does not block. */
-    public long trimIndexToFree(long bytes) {
-        return raftLog.get().trimIndexToFreeBytes(bytes);
+    /** Returns this replica's segments, oldest first. The last one is not sealed. Does not block. */
+    public List<SegmentSummary> segments() {
+        return raftLog.get().segments();
     }
 
     /** Returns the term of a committed entry, or of the entry just before {@link #firstIndex}. May block on the disk. */

@@ -45,9 +45,6 @@ import java.util.stream.Collectors;
  */
 final class PromotionChecks {
 
-    /** A fuller storage may lack the space to rewrite its history files. */
-    private static final double RECLAIMABLE_RATIO_MAX = 0.85;
-
     static final String REPLAY_CHECK_NAME = "replay";
 
     /**
@@ -488,7 +485,8 @@ final class PromotionChecks {
                 .orElseThrow();
         long unreplayedBytes =
                 Math.max(0, logBytes - inspector.replayer().logSize().bytes());
-        return logBytes < RECLAIMABLE_RATIO_MAX * capacityBytes
+        // A fuller storage may lack the space to rewrite its history files.
+        return logBytes < SpacePolicy.NEARLY_FULL_RATIO * capacityBytes
                 && inspector
                         .replayer()
                         .retainedBytes()

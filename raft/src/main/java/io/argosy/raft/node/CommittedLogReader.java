@@ -4,6 +4,7 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.storage.RaftLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,8 +50,8 @@ final class CommittedLogReader implements LogReader {
     }
 
     @Override
-    public long trimIndexToFreeBytes(long bytes) {
-        return raftLog.trimIndexToFreeBytes(bytes);
+    public List<SegmentSummary> segments() {
+        return raftLog.segments();
     }
 
     @Override

@@ -223,7 +223,7 @@ final class RaftLogWriter implements SteppedWorker {
                     try {
                         raftLog.rollSegment();
                     } catch (DiskFullException e) {
-                        log.warn("disk full, cannot start a new log segment reason={}", e.getMessage());
+                        log.debug("disk full, cannot start a new log segment reason={}", e.getMessage());
                     }
                 },
                 () -> {});

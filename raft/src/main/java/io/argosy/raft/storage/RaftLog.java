@@ -2,6 +2,7 @@ package io.argosy.raft.storage;
 
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
@@ -99,11 +100,8 @@ public interface RaftLog extends Closeable {
      */
     List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException;
 
-    /**
-     * Returns the index of the entry that lies {@code bytes} bytes after the start of the log, or the last index if the
-     * log is smaller. The result is an estimate that assumes equally large entries within a segment. Thread-safe.
-     */
-    long trimIndexToFreeBytes(long bytes);
+    /** Returns the segments, oldest first. The last one is the active segment. Thread-safe. */
+    List<SegmentSummary> segments();
 
     /**
      * Returns the first index of the segment that contains the given index. Peers use it to copy older entries one

@@ -6,6 +6,7 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
@@ -249,17 +250,10 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public long trimIndexToFreeBytes(long bytes) {
-        long left = bytes;
-        for (LogSegment segment : segments) {
-            long size = segment.endPosition;
-            if (left < size) {
-                double entries = segment.lastIndex - segment.firstIndex() + 1.0;
-                return Math.max(firstIndex, segment.firstIndex() + (long) (entries * left / size));
-            }
-            left -= size;
-        }
-        return lastIndex;
+    public List<SegmentSummary> segments() {
+        return segments.stream()
+                .map(segment -> new SegmentSummary(segment.firstIndex(), segment.lastIndex, segment.endPosition))
+                .toList();
     }
 
     @Override

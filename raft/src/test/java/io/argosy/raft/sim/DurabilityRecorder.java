@@ -3,6 +3,7 @@ package io.argosy.raft.sim;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState;
@@ -508,8 +509,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public long trimIndexToFreeBytes(long bytes) {
-            return log.trimIndexToFreeBytes(bytes);
+        public List<SegmentSummary> segments() {
+            return log.segments();
         }
 
         @Override

@@ -10,6 +10,7 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.RestoredRaftState;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
@@ -108,7 +109,7 @@ class DiskReplicaStoreTest {
     }
 
     @Test
-    void trimPointIsComputedFromBytesWithVaryingEntrySizes() throws IOException {
+    void trimFreesExactlyTheReportedSegments() throws IOException {
         try (DiskReplicaStore store = open()) {
             RaftLog log = store.log();
             for (long i = 1; i <= 40; i++) {
@@ -120,13 +121,15 @@ class DiskReplicaStoreTest {
             log.sync();
             long before = log.sizeBytes();
 
-            long index = log.trimIndexToFreeBytes(before / 2);
+            List<SegmentSummary> segments = log.segments();
 
-            assertThat(index).isBetween(1L, 40L);
-            log.trim(index);
-            assertThat(before - log.sizeBytes()).isBetween(before / 2 - (64 << 10), before / 2);
-            assertThat(log.trimIndexToFreeBytes(0)).isEqualTo(log.firstIndex());
-            assertThat(log.trimIndexToFreeBytes(before)).isEqualTo(2000);
+            assertThat(segments.stream().mapToLong(SegmentSummary::bytes).sum()).isEqualTo(before);
+            assertThat(segments.get(segments.size() - 1).lastIndex()).isEqualTo(2000);
+            log.trim(segments.get(1).lastIndex() - 1);
+            assertThat(log.sizeBytes()).isEqualTo(before - segments.get(0).bytes());
+            log.trim(segments.get(1).lastIndex());
+            assertThat(log.firstIndex()).isEqualTo(segments.get(2).firstIndex());
+            assertThat(log.segments()).isEqualTo(segments.subList(2, segments.size()));
         }
     }
 

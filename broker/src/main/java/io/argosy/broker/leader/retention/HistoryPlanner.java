@@ -1,14 +1,16 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.SpacePolicy.NEARLY_FULL_RATIO;
+
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
 import io.argosy.broker.state.queue.MessagePosition;
+import io.argosy.raft.SegmentSummary;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongUnaryOperator;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -32,9 +34,6 @@ final class HistoryPlanner {
     /** Deleted data may take one in this many bytes. Retained messages of 70% then take at most 80% of the limit. */
     private static final int GARBAGE_DIVISOR = 8;
 
-    /** From this usage on, little deleted data is tolerated. It could keep sends rejected, so that nothing ever changes. */
-    private static final double NEARLY_FULL_RATIO = 0.85;
-
     private static final double NEARLY_FULL_GARBAGE_RATIO = 0.02;
 
     private static final long JOB_BYTES_MAX = 256 << 20;
@@ -42,34 +41,6 @@ final class HistoryPlanner {
     private static final int SMALL_FILES_MAX = 32;
     private static final long MOVED_BYTES_PER_SECOND = 48 << 20;
     private static final double SECONDS_PER_JOB = 0.5;
-
-    /**
-     * The state of the log.
-     *
-     * @param indexToFree returns the trim index that frees a number of bytes
-     * @param isFull whether sends are rejected. Trimmed entries then count as kept, because a large segment can hold them
-     */
-    record Log(long bytes, long segmentBytes, long movedIndex, LongUnaryOperator indexToFree, boolean isFull) {
-
-        /** Estimates the size of the existing entries up to the index. */
-        long positionOf(long index) {
-            long low = 0;
-            for (long high = bytes; low < high; ) {
-                long middle = (low + high) / 2;
-                if (indexToFree.applyAsLong(middle) >= index) {
-                    high = middle;
-                } else {
-                    low = middle + 1;
-                }
-            }
-            return low;
-        }
-
-        /** Returns the size of the entries up to the index, rounded up to a segment. */
-        long bytesUpTo(long index) {
-            return Math.max(1, (positionOf(index) + segmentBytes - 1) / segmentBytes) * segmentBytes;
-        }
-    }
 
     /** @param remainingBytes an estimate of the messages that must be moved before a trim frees space */
     record Move(long upToIndex, long remainingBytes) {}
@@ -82,7 +53,7 @@ final class HistoryPlanner {
                 JOB_BYTES_MAX, (long) (check.limitBytes() * (check.usedRatio() < NEARLY_FULL_RATIO ? 0.04 : 0.02)));
     }
 
-    static Move planMove(RetentionCheck check, Log log, List<TopicBacklog> backlogs) {
+    static Move planMove(RetentionCheck check, LogSegments log, long movedIndex, List<TopicBacklog> backlogs) {
         long retainedBytes =
                 backlogs.stream().mapToLong(TopicBacklog::retainedLogBytes).sum();
         // An undeletable backlog leaves the log only by a move, even if its retention is short.
@@ -103,37 +74,31 @@ final class HistoryPlanner {
                 staying.add(backlog);
             }
         }
-        long tailBytes = (long) (LOG_TAIL_RATIO * check.limitBytes()) + log.segmentBytes;
-        boolean movesEarly = check.usedRatio() >= EARLY_MOVE_RATIO
-                && log.bytes > tailBytes
-                && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
         // Both limits advance by whole segments. Otherwise each new entry, even a job's own, would start another job.
-        long bytesBeforeTail = (log.bytes - tailBytes) / log.segmentBytes * log.segmentBytes;
-        long wantedBytes = movesEarly ? bytesBeforeTail : 0;
+        long beforeTail = log.indexToFreeAtMost(log.bytes() - (long) (LOG_TAIL_RATIO * check.limitBytes()));
+        boolean movesEarly =
+                check.usedRatio() >= EARLY_MOVE_RATIO && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
+        long wanted = movesEarly ? beforeTail : 0;
         if (check.indexBySize() > 0) {
             // One trim frees all that a cut has deleted.
-            long neededBytes = log.bytesUpTo(check.indexBySize());
-            long cutBytes = neededBytes + (long) (SpacePolicy.CUT_MARGIN_RATIO * check.limitBytes());
-            wantedBytes = Math.max(neededBytes, Math.max(wantedBytes, Math.min(cutBytes, bytesBeforeTail)));
+            long cut = log.indexToFreeAtLeast(log.bytesFreedBy(check.indexBySize()) + check.cutMarginBytes());
+            wanted = Math.max(check.indexBySize(), Math.max(wanted, Math.min(cut, beforeTail)));
         }
-        long wanted = wantedBytes > 0 ? log.indexToFree.applyAsLong(wantedBytes) : 0;
 
         // Segments that are being deleted, and entries that are newer than the measurements, are no deleted data.
-        // The first index of the log is always at position 0, so the entry after it shows where these segments end.
-        long trimmedBytes = log.isFull ? 0 : log.positionOf(log.movedIndex + 2) / log.segmentBytes * log.segmentBytes;
-        long garbageBytes = log.positionOf(check.appliedIndex()) - trimmedBytes - retainedBytes;
-        long firstSegmentEnd = Math.max(log.movedIndex + 1, log.indexToFree.applyAsLong(log.segmentBytes));
+        long garbageBytes = log.bytesUpTo(check.appliedIndex()) - log.bytesFreedBy(movedIndex) - retainedBytes;
+        SegmentSummary first = log.firstKeptBy(movedIndex);
         long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.limitBytes());
         if (check.usedRatio() < NEARLY_FULL_RATIO) {
-            toleratedBytes = log.segmentBytes + Math.max(toleratedBytes, log.bytes / GARBAGE_DIVISOR);
+            toleratedBytes = first.bytes() + Math.max(toleratedBytes, log.bytes() / GARBAGE_DIVISOR);
         }
         if (check.indexBySize() > 0 && garbageBytes > toleratedBytes) {
-            staying.removeIf(backlog -> oldestIndex(backlog) <= firstSegmentEnd);
+            staying.removeIf(backlog -> oldestIndex(backlog) <= first.lastIndex());
         }
         long stayingEnd = lastIndexBefore(staying);
         long upToIndex = Math.min(
                 Math.max(byAge, Math.min(wanted, stayingEnd)), Math.min(check.deletableIndex(), check.appliedIndex()));
-        if (upToIndex <= log.movedIndex || wanted == 0) {
+        if (upToIndex <= movedIndex || wanted == 0) {
             return new Move(upToIndex, 0);
         }
         long movingBytes = backlogs.stream()

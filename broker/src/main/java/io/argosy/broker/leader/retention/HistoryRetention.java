@@ -99,9 +99,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private CompletableFuture<SpacePolicy> deleteMessages(RetentionCheck check) {
         Set<TopicView> plannedTopics = Set.copyOf(state.topics().allIncludingDeleted());
         SpacePolicy policy = dependencies.space().refresh();
-        Map<Integer, Long> kept =
-                policy.bytesToKeep(check.usedRatio() >= dependencies.config().trimAtUsedRatio(), (long)
-                        (SpacePolicy.CUT_MARGIN_RATIO * check.limitBytes()));
+        Map<Integer, Long> kept = policy.bytesToKeep(
+                check.usedRatio() >= dependencies.config().trimAtUsedRatio(), check.cutMarginBytes());
         var planner = new StartOffsetPlanner(queues);
         List<StartOffset> offsets = new ArrayList<>();
         for (TopicBacklog backlog : policy.backlogs()) {
@@ -165,13 +164,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     private CompletableFuture<Void> move(RetentionCheck check, SpacePolicy policy) {
         long movedIndex = queues.movedIndex();
-        var logState = new HistoryPlanner.Log(
-                dependencies.raft().status().logBytes(),
-                dependencies.config().segmentBytes(),
-                movedIndex,
-                dependencies.log()::trimIndexToFree,
-                gate.rejectionReason().isPresent());
-        HistoryPlanner.Move move = HistoryPlanner.planMove(check, logState, policy.backlogs());
+        var segments = new LogSegments(dependencies.log().segments());
+        HistoryPlanner.Move move = HistoryPlanner.planMove(check, segments, movedIndex, policy.backlogs());
         long savedBytes = state.savedMessages().totalBytes();
         gate.setMoveSeconds(HistoryPlanner.secondsToMove(
                 move.remainingBytes() + (check.indexBySize() > 0 ? savedBytes : 0), check));

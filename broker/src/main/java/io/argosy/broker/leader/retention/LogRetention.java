@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
+import java.util.function.DoubleToLongFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * runs every few seconds and whenever it is requested, on one thread that may block on disk I/O. Other methods are callable from
  * any thread unless noted.
  *
- * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers one extra
- * segment. If a single segment keeps the storage full, the replica starts a new one, so that a trim can delete the old one.
+ * <p>The log deletes whole segments, so a trim by size ends where one of the leader's sealed segments ends. A replica with other
+ * boundaries keeps up to one segment more. A replica that rejects sends seals its only segment, so that a trim can delete it.
  *
  * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the hard threshold
  * goes further, so that sends never wait for the backup. Applying that trim records a gap (docs/adr/0054).
@@ -52,7 +53,10 @@ public final class LogRetention {
 
     private static final double HARD_TRIM_MARGIN = 0.25;
 
-    /** The largest fraction of the log per trim. Limits the loss if another program fills the disk temporarily. */
+    /**
+     * The largest fraction of the log per trim, unless the first segment is larger. Limits the loss if another program fills the disk
+     * temporarily.
+     */
     private static final double RATIO_PER_TRIM_MAX = 0.5;
 
     /**
@@ -76,8 +80,8 @@ public final class LogRetention {
     /** A smaller log is not worth a new segment. */
     private static final double ROLLED_LOG_RATIO_MIN = 0.02;
 
-    /** For this long after a new segment, the backup may upload the old one, and the commands of its trim cause no other. */
-    private static final long ROLL_INTERVAL_MILLIS = 5000;
+    /** How long a trim that exceeds {@link #RATIO_PER_TRIM_MAX} waits for the backup. Even a healthy one lacks the newest entries. */
+    private static final long BACKUP_WAIT_MILLIS = 5000;
 
     private static final int TIMESTAMP_READ_BYTES = 64 << 10;
 
@@ -131,11 +135,7 @@ public final class LogRetention {
     private long segmentsDeletedUpToIndex;
     private long lastRunMillis;
     private long lastRunUsedBytes;
-
-    /** The end of the log when this replica last started a segment for lack of space. */
-    private long rolledIndex;
-
-    private long lastRollMillis;
+    private long waitingForBackupSinceMillis;
 
     /** The oldest manifest whose dropped files may still exist. They are deleted once the flushed state includes it. */
     private @Nullable HistoryManifest unflushedManifest;
@@ -207,6 +207,8 @@ public final class LogRetention {
      */
     public void check() {
         deleteDroppedFiles();
+        // Read before the size, so that a deletion in between makes the next trim too small instead of too large.
+        var segments = new LogSegments(messageLog.segments());
         RaftStatus status = raft.status();
         long usedBytes = status.logBytes() + state.localHistory().sizeBytes();
         long limitBytes = Math.max(1, config.capacity().logBytesMax(usedBytes, status.spareSegmentBytes()));
@@ -215,7 +217,12 @@ public final class LogRetention {
         shortOfSpace = usedRatio >= config.trimAtUsedRatio();
         gate.onLogMeasured(usedBytes, limitBytes);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
-        rollSegmentIfFull(status, limitBytes);
+        // Only sends fill a segment, so the only one would stay for as long as they are rejected.
+        if (gate.rejectionReason().isPresent()
+                && segments.sealed().isEmpty()
+                && segments.bytes() >= ROLLED_LOG_RATIO_MIN * limitBytes) {
+            raft.rollSegment();
+        }
         if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
             gate.setTrimBlockers(List.of());
         }
@@ -230,29 +237,8 @@ public final class LogRetention {
                 && !running
                 && !deletingSegments
                 && !state.backup().current().mode().isFenced()) {
-            runIfDue(status, usedBytes, limitBytes);
+            runIfDue(status, segments, usedBytes, limitBytes);
         }
-    }
-
-    /** Only sends fill a segment, so the only one would stay for as long as they are rejected. */
-    private void rollSegmentIfFull(RaftStatus status, long limitBytes) {
-        if (isFullWithHistoryFiles()
-                && status.logBytes() <= config.segmentBytes()
-                && status.logBytes() >= ROLLED_LOG_RATIO_MIN * limitBytes
-                && queues.trimIndex() >= rolledIndex
-                && !hasJustRolled()) {
-            raft.rollSegment();
-            rolledIndex = status.lastIndex();
-            lastRollMillis = clock.millis();
-        }
-    }
-
-    private boolean isFullWithHistoryFiles() {
-        return gate.rejectionReason().isPresent() && state.features().isOn(Feature.HISTORY_FILES);
-    }
-
-    private boolean hasJustRolled() {
-        return rolledIndex > 0 && Math.abs(clock.millis() - lastRollMillis) < ROLL_INTERVAL_MILLIS;
     }
 
     private void deleteDroppedFiles() {
@@ -351,7 +337,7 @@ public final class LogRetention {
         return more;
     }
 
-    private void runIfDue(RaftStatus status, long usedBytes, long limitBytes) {
+    private void runIfDue(RaftStatus status, LogSegments segments, long usedBytes, long limitBytes) {
         long now = clock.millis();
         double usedRatio = (double) usedBytes / limitBytes;
         boolean hasHistoryFiles = state.features().isOn(Feature.HISTORY_FILES);
@@ -369,18 +355,21 @@ public final class LogRetention {
         lastRunUsedBytes = usedBytes;
         BackupState backedUp = state.backup().current();
         long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
+        long cappedIndex = segments.indexToFreeAtMost((long) (RATIO_PER_TRIM_MAX * segments.bytes()));
+        DoubleToLongFunction indexToShrinkTo = ratio -> Math.min(
+                segments.indexToFreeAtLeast(usedBytes - (long) (ratio * limitBytes)),
+                Math.max(cappedIndex, segments.indexToFreeAtLeast(1)));
         // Do not wait for slow followers. A follower that still needs the deleted entries gets a snapshot instead.
-        long bySize = shortOfSpace
-                ? indexToShrinkTo(config.trimAtUsedRatio() - TRIM_HYSTERESIS_RATIO, status, usedBytes, limitBytes)
-                : 0;
+        long bySize = shortOfSpace ? indexToShrinkTo.applyAsLong(config.trimAtUsedRatio() - TRIM_HYSTERESIS_RATIO) : 0;
+        waitingForBackupSinceMillis = waitingForBackup ? waitingForBackupSinceMillis : now;
         waitingForBackup = bySize > archivedIndex;
         gate.setTrimWaitsForBackup(waitingForBackup);
         if (usedRatio >= config.hardTrimRatio() && !waitingForBackup) {
             // The larger margin is not worth a gap in the backup.
-            bySize = Math.min(
-                    indexToShrinkTo(config.hardTrimRatio() - HARD_TRIM_MARGIN, status, usedBytes, limitBytes),
-                    archivedIndex);
+            bySize = Math.min(indexToShrinkTo.applyAsLong(config.hardTrimRatio() - HARD_TRIM_MARGIN), archivedIndex);
         }
+        boolean mayPassBackup = usedRatio >= config.hardTrimRatio()
+                && (bySize <= cappedIndex || Math.abs(now - waitingForBackupSinceMillis) >= BACKUP_WAIT_MILLIS);
         var check = new RetentionCheck(
                 now,
                 status.appliedIndex(),
@@ -389,9 +378,7 @@ public final class LogRetention {
                 expiryIsDue,
                 bySize,
                 expiryIsDue || runContinues ? Math.min(lastOldIndex(status, now), archivedIndex) : 0,
-                usedRatio >= config.hardTrimRatio() && !hasJustRolled()
-                        ? Math.max(bySize, archivedIndex)
-                        : Math.max(archivedIndex, queues.trimIndex()),
+                mayPassBackup ? Math.max(bySize, archivedIndex) : Math.max(archivedIndex, queues.trimIndex()),
                 Math.min(PRE_TRIM_COPY_BYTES_MAX, (long) (preTrimCopyBudgetRatio(usedRatio) * limitBytes)),
                 () -> raft.status().term() == status.term()
                         && state.features().isOn(Feature.HISTORY_FILES) == hasHistoryFiles);
@@ -438,25 +425,6 @@ public final class LogRetention {
         return waitingForBackup
                 ? Math.min(COPY_BUDGET_RATIO_MAX, Math.max(COPY_BUDGET_RATIO_MIN, config.hardTrimRatio() - usedRatio))
                 : COPY_BUDGET_RATIO_MAX;
-    }
-
-    /** Returns the index of the trim that shrinks the storage to the given fraction of its limit, or 0 for none. */
-    private long indexToShrinkTo(double targetRatio, RaftStatus status, long usedBytes, long logBytesMax) {
-        long segmentBytes = config.segmentBytes();
-        if (status.logBytes() <= segmentBytes) {
-            // The log has only one segment, which cannot be deleted until another one follows it.
-            return rolledIndex > queues.trimIndex() ? rolledIndex : 0;
-        }
-        long excessBytes = Math.max(0, usedBytes - (long) (targetRatio * logBytesMax));
-        long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);
-        long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
-        if (isFullWithHistoryFiles() && index <= queues.trimIndex()) {
-            // The first segment can be larger than new ones. A trim that stays within its trimmed part frees nothing.
-            index = messageLog.trimIndexToFree(excessBytes + segmentBytes);
-        }
-        // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
-        // space, and the number of bytes to free is out of date.
-        return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
     /** Returns the last index up to which all entries are older than the longest retention or the age limit of the log. */

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
  *
  * @param usedRatio the size of the log and the history files, as a fraction of {@code limitBytes}
  * @param expiryIsDue whether messages are deleted by age in this check
- * @param indexBySize the trim that would free enough space if it moved nothing; 0 while there is enough
+ * @param indexBySize the end of the last segment that must be trimmed if nothing is moved; 0 while there is enough space
  * @param indexByAge the last entry that is too old for the log; 0 if there is none, or if it was not looked up
  * @param deletableIndex the last entry that the backup lets a trim delete
  * @param copyBytesMax the bytes that may be copied through the log before a trim
@@ -25,6 +25,13 @@ public record RetentionCheck(
         long deletableIndex,
         long copyBytesMax,
         BooleanSupplier isCurrent) {
+
+    /** A cut frees this part of the limit beyond the excess, because each cut and its trim visit all queues. */
+    private static final double CUT_MARGIN_RATIO = 0.1;
+
+    long cutMarginBytes() {
+        return (long) (CUT_MARGIN_RATIO * limitBytes);
+    }
 
     /** Acts on a check. */
     public interface Handler {

@@ -6,7 +6,6 @@ import java.time.Duration;
  * The thresholds for deleting old messages. Each share is a fraction of the log capacity.
  *
  * @param capacity the log capacity
- * @param segmentBytes the size of a segment, the unit in which the log shrinks
  * @param trimAtUsedRatio the usage at which the oldest messages are deleted regardless of age; default 0.75
  * @param hardTrimRatio the usage at which a trim deletes more at once; default 0.85
  * @param rejectSendsAtUsedRatio the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
@@ -16,7 +15,6 @@ import java.time.Duration;
  */
 public record RetentionConfig(
         LogCapacity capacity,
-        long segmentBytes,
         double trimAtUsedRatio,
         double hardTrimRatio,
         double rejectSendsAtUsedRatio,
@@ -26,9 +24,6 @@ public record RetentionConfig(
     public static final double TRIM_RATIO = 0.75;
 
     public RetentionConfig {
-        if (segmentBytes < 1) {
-            throw new IllegalArgumentException("segmentBytes " + segmentBytes);
-        }
         if (!(0 < trimAtUsedRatio
                 && trimAtUsedRatio < hardTrimRatio
                 && hardTrimRatio < rejectSendsAtUsedRatio
@@ -38,8 +33,8 @@ public record RetentionConfig(
         }
     }
 
-    public static RetentionConfig of(LogCapacity capacity, long segmentBytes) {
-        return new RetentionConfig(capacity, segmentBytes, TRIM_RATIO, 0.85, 0.90, Duration.ofMinutes(10));
+    public static RetentionConfig of(LogCapacity capacity) {
+        return new RetentionConfig(capacity, TRIM_RATIO, 0.85, 0.90, Duration.ofMinutes(10));
     }
 
     /** Returns the usage from which producers are slowed down. Deleted data can keep the storage above the trim threshold. */

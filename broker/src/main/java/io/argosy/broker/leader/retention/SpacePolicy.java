@@ -24,8 +24,8 @@ public final class SpacePolicy {
     /** While the retained messages fit this part of the limit, no topic affects the retention of another. */
     public static final double RETAINED_RATIO = 0.7;
 
-    /** A cut frees this part of the limit beyond the excess, because each cut and its trim visit all queues. */
-    static final double CUT_MARGIN_RATIO = 0.1;
+    /** From this usage on, little deleted data is tolerated. It could keep sends rejected, so that nothing ever changes. */
+    public static final double NEARLY_FULL_RATIO = 0.85;
 
     /** Deletable messages keep this part of the limit, however many undeletable ones there are. */
     private static final double DELETABLE_RATIO_MIN = 0.05;

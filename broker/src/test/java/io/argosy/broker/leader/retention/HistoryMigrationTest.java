@@ -27,6 +27,8 @@ class HistoryMigrationTest extends HistoryFixture {
         settle();
         assertThat(leader.state.savedMessages().bytesOf(quiet)).isGreaterThan(LIMIT_BYTES / 12);
         List<List<StoredMessage>> before = List.of(messages(quiet), messages(flood));
+        // Saved messages count against the limit only after the upgrade, which must not cut the flood.
+        setLimit(LIMIT_BYTES * 11L / 10);
 
         raiseLevel(Feature.HISTORY_FILES);
         leader.disk.failNthOperation(failingDiskOperation);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.raft.SegmentSummary;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -28,9 +29,8 @@ class HistoryPlannerTest extends HistoryFixture {
     }
 
     private long plannedIndex(double usedRatio, long indexBySize) {
-        var log = new HistoryPlanner.Log(
-                leader.raft.status().logBytes(), SEGMENT_BYTES, 0, leader.messageLog::trimIndexToFree, false);
-        return HistoryPlanner.planMove(check(usedRatio, indexBySize), log, TrimFixture.backlogs(leader))
+        var log = new LogSegments(leader.messageLog.segments());
+        return HistoryPlanner.planMove(check(usedRatio, indexBySize), log, 0, TrimFixture.backlogs(leader))
                 .upToIndex();
     }
 
@@ -49,17 +49,16 @@ class HistoryPlannerTest extends HistoryFixture {
     }
 
     @Test
-    void trimBySizeAdvancesOncePerSegment() {
+    void trimBySizeEndsWithASegment() {
         int scratch = createTopic("scratch", 1, THREE_DAYS);
         store(scratch, 380);
         truncate(scratch, 0, Long.MAX_VALUE);
 
-        Set<Long> indexes = new HashSet<>();
-        for (int i = 0; i < 2 * MESSAGES_PER_SEGMENT; i++) {
-            indexes.add(plannedIndex(0.76, 50 + i));
-        }
-
-        assertThat(indexes).hasSizeBetween(2, 3);
+        assertThat(plannedIndex(0.76, 50))
+                .isGreaterThan(50)
+                .isIn(leader.messageLog.segments().stream()
+                        .map(SegmentSummary::lastIndex)
+                        .toList());
     }
 
     @Test
@@ -73,6 +72,24 @@ class HistoryPlannerTest extends HistoryFixture {
 
         assertThat(plannedIndex(0.84, 50)).isEqualTo(indexBeforeMessages);
         assertThat(plannedIndex(0.86, 50)).isGreaterThanOrEqualTo(50);
+    }
+
+    @Test
+    void trimmedPartOfAnOversizedSegmentCountsAsDeletedData() {
+        int orders = createTopic("orders", 1, THREE_DAYS);
+        int scratch = createTopic("scratch", 1, THREE_DAYS);
+        leader.raft.setSegmentBytes(LIMIT_BYTES);
+        store(scratch, 6 * MESSAGES_PER_SEGMENT);
+        truncate(scratch, 0, Long.MAX_VALUE);
+        long movedIndex = leader.raft.status().lastIndex();
+        store(orders, 100);
+        leader.raft.rollSegment();
+        long segmentEnd = leader.raft.status().lastIndex();
+        var log = new LogSegments(leader.messageLog.segments());
+
+        var move = HistoryPlanner.planMove(check(0.9, segmentEnd), log, movedIndex, TrimFixture.backlogs(leader));
+
+        assertThat(move.upToIndex()).isEqualTo(segmentEnd);
     }
 
     @Test

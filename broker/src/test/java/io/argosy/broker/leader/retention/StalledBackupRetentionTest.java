@@ -6,19 +6,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retention while the backup uploads nothing and therefore postpones every trim. */
+/** Retention while the backup is behind and therefore postpones trims. */
 final class StalledBackupRetentionTest {
 
     private static final int LOG_BYTES_MAX = 1_000_000;
@@ -29,6 +34,7 @@ final class StalledBackupRetentionTest {
             leader.retention(LOG_BYTES_MAX, 2 * ONE_PERCENT_OF_LOG_BYTES, (deleted, full, then) -> then.run());
 
     private void createTopicsAndEnableTheBackup(int level) {
+        leader.raft.trimOnlyWholeSegments();
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), level));
         leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
@@ -96,6 +102,34 @@ final class StalledBackupRetentionTest {
         TrimFixture.checkAsTheBrokerDoes(retention);
 
         assertThat(leader.state.backup().current().gaps()).hasSize(1);
+    }
+
+    @Test
+    void trimOfAnOversizedSegmentLeavesNoGapInAHealthyBackup() {
+        createTopicsAndEnableTheBackup(21);
+        var timeline = new BackupTimeline(new UUID(1, 1), new UUID(2, 2), 0);
+        leader.commit(new BeginBackupTimeline(leader.nowMillis.get(), timeline, 0));
+        retention = leader.retention(32L * LOG_BYTES_MAX, LOG_BYTES_MAX, (deleted, full, then) -> then.run());
+        send("clicks", 60);
+        recordUploadOfWholeLog(timeline);
+        send("clicks", 20);
+
+        // The operator lowers the limit, and the segment size with it.
+        retention = leader.retention(LOG_BYTES_MAX / 10, LOG_BYTES_MAX / 320, (deleted, full, then) -> then.run());
+        for (int second = 0; second < 4; second++) {
+            TrimFixture.checkAsTheBrokerDoes(retention);
+            leader.nowMillis.addAndGet(1000);
+            TrimFixture.checkAsTheBrokerDoes(retention);
+            assertThat(leader.state.backup().current().gaps()).isEmpty();
+            recordUploadOfWholeLog(timeline);
+        }
+
+        assertThat(topicsRejectingSends()).isEmpty();
+    }
+
+    private void recordUploadOfWholeLog(BackupTimeline timeline) {
+        var progress = new BackupProgress(1, leader.raft.status().appliedIndex(), 1, 0, 0, 0, 0, 0, "");
+        leader.commit(new RecordBackupProgress(leader.nowMillis.get(), timeline.id(), false, progress));
     }
 
     @ParameterizedTest

@@ -47,7 +47,7 @@ class TopicSpaceGateTest {
     private final TopicBacklogs backlogs = new TopicBacklogs(
             leader.state, group -> false, () -> Instant.ofEpochMilli(leader.nowMillis.get()), () -> 0);
     private final LogSpaceGate logSpace =
-            new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
+            new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100)), Optional::empty);
     private boolean isLeader = true;
     private StorageLimits pool =
             new StorageLimits(640L * MESSAGE_BYTES, 64L * MESSAGE_BYTES, NamespaceReserves.NONE, false);

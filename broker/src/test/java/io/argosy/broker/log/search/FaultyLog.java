@@ -3,6 +3,7 @@ package io.argosy.broker.log.search;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.SegmentSummary;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,8 +30,8 @@ final class FaultyLog implements LogReader {
     }
 
     @Override
-    public long trimIndexToFreeBytes(long bytes) {
-        return delegate.trimIndexToFreeBytes(bytes);
+    public List<SegmentSummary> segments() {
+        return delegate.segments();
     }
 
     @Override

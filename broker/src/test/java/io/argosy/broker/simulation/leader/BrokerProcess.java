@@ -59,9 +59,6 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private static final long HOUSEKEEPING_INTERVAL_NANOS = 500 * VirtualTime.MILLI;
     private static final long CLIENT_REPORT_INTERVAL_NANOS = VirtualTime.SECOND;
     private static final long RETENTION_RECHECK_NANOS = 20 * VirtualTime.MILLI;
-    private static final int SEGMENT_BYTES = 4 << 10;
-    /** The size of a {@link ReplicaLog}'s file that holds messages of a {@link FloodProducer}. */
-    private static final int FLOOD_SEGMENT_BYTES = 17 << 10;
 
     private final BrokerSimulation simulation;
     private final Machine machine;
@@ -112,9 +109,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                                 new AutoCreate(simulation.script().autoCreatesTopics(), 2),
                                 simulation.script().retention()),
                         Duration.ofDays(7),
-                        RetentionConfig.of(
-                                LogCapacity.fixed(simulation.script().logBytesMax()),
-                                simulation.script().hasFloodProducer() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
+                        RetentionConfig.of(LogCapacity.fixed(simulation.script().logBytesMax())),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),

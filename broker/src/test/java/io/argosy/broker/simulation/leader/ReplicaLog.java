@@ -12,6 +12,7 @@ import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.SegmentSummary;
 import io.argosy.raft.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -417,9 +418,17 @@ final class ReplicaLog implements RaftNode {
     @Override
     public void trim(long upToIndex) {
         long trimmable = Math.max(0, Math.min(upToIndex, stateMachine.durableAppliedIndex()));
-        long fileEnd = trimmable / ENTRIES_PER_FILE * ENTRIES_PER_FILE;
-        firstIndex = Math.max(firstIndex, Math.max(fileEnd, rolledIndex <= trimmable ? rolledIndex : 0) + 1);
+        while (fileEnd(firstIndex) <= trimmable) {
+            firstIndex = fileEnd(firstIndex) + 1;
+        }
         machine().firstIndex(firstIndex);
+    }
+
+    /** Returns the last index of the file that holds the entry. The boundaries differ between replicas. */
+    private long fileEnd(long index) {
+        long shift = (long) machine().id().value() * ENTRIES_PER_FILE / BrokerSimulation.REPLICAS;
+        long end = index + Math.floorMod(shift - index, ENTRIES_PER_FILE);
+        return rolledIndex >= index ? Math.min(rolledIndex, end) : end;
     }
 
     @Override
@@ -488,12 +497,18 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
-        public long trimIndexToFreeBytes(long bytes) {
-            long index = firstIndex;
-            while (index < appliedIndex && group.bytesUpTo(index) - group.bytesUpTo(firstIndex - 1) < bytes) {
-                index++;
+        public List<SegmentSummary> segments() {
+            List<SegmentSummary> segments = new ArrayList<>();
+            long first = firstIndex;
+            for (; fileEnd(first) <= appliedIndex; first = fileEnd(first) + 1) {
+                segments.add(summaryOf(first, fileEnd(first)));
             }
-            return index;
+            segments.add(summaryOf(first, appliedIndex));
+            return segments;
+        }
+
+        private SegmentSummary summaryOf(long first, long last) {
+            return new SegmentSummary(first, last, group.bytesUpTo(last) - group.bytesUpTo(first - 1));
         }
 
         @Override
