@@ -75,7 +75,8 @@ final class RemotingSendHandler {
         long delayMillis = request.connection.sendDelays().recordSend(bornMillis, nowMillis);
         if (request.frame.isOneWay()) {
             send(request, bornMillis, nowMillis, ONE_WAY_TIMEOUT);
-        } else if (delayMillis <= TIMEOUT.toMillis() / 2) {
+        } else if (delayMillis <= TIMEOUT.toMillis() / 2
+                && !request.connection.client().rejectsSends()) {
             send(request, bornMillis, nowMillis, TIMEOUT.minusMillis(delayMillis));
         } else {
             request.connection.client().limits().loadShedding().countRejectedSend();

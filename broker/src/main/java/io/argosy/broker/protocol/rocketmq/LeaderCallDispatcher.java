@@ -88,7 +88,7 @@ final class LeaderCallDispatcher {
             }
         }
         if (!admitted) {
-            call.rejectOverloaded();
+            routed.rejectOverloaded(router);
             return;
         }
         call.onCancel(() -> abandon(routed, true));

@@ -130,6 +130,11 @@ final class RoutedCall {
         return sendPermit.isPresent();
     }
 
+    void rejectOverloaded(ClientCallRouter router) {
+        SendBacklogLimiter limiter = router.sendLimiter(context.identity().user());
+        call.rejectOverloaded(timeoutNanos -> limiter.rejects(timeoutNanos, router.nanoTime()), router::nanoTime);
+    }
+
     void releaseSendPermit(ClientCallRouter router) {
         if (sendPermit.isPresent()) {
             sendPermit.get().release(responding, router.nanoTime());

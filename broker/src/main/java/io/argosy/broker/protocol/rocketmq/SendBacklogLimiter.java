@@ -8,16 +8,16 @@ import java.util.concurrent.TimeUnit;
  * that is longer than the clients' timeout lets every send time out, although the broker stores them all. Thread-safe.
  *
  * <p>Normally there is no limit. When a send is slow while many are in flight, the limiter starts to measure the
- * throughput. If sends are still slow at the end of an interval, it rejects those that would wait for more than half of
- * their timeout at that throughput. A pause is not measured, because it is over when the first slow send finishes.
+ * throughput. If sends are still slow at the end of an interval, it rejects those that would wait for more than a third
+ * of their timeout at that throughput. A pause is not measured, because it is over when the first slow send finishes.
  */
 final class SendBacklogLimiter {
 
     private static final long SLOW_SEND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A measurement is discarded if no send ends its interval within this time. */
-    private static final long MEASUREMENT_LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** The limit outlasts a rejection by this time, because the retries arrive in bursts after their backoff. */
+    private static final long LIMIT_AFTER_REJECTION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     // The cost of a send is its size within these bounds.
     private static final int COST_MIN = 4 << 10;
@@ -37,7 +37,8 @@ final class SendBacklogLimiter {
     private double costPerNano;
     private long intervalStartNanos;
     private long costAnsweredInInterval;
-    private boolean rejectedInInterval;
+    private boolean lastSendWasSlow;
+    private long limitedUntilNanos;
 
     /** An admitted send, which must be ended exactly once. */
     final class Permit {
@@ -57,10 +58,7 @@ final class SendBacklogLimiter {
 
     /** Admits a send, or returns empty if it must be rejected. */
     synchronized Optional<Permit> tryAcquire(int sizeBytes, long deadlineNanos, long nowNanos) {
-        discardOldMeasurement(nowNanos);
-        if (state == State.LIMITING
-                && costInFlight >= Math.max((double) BACKLOG_COST_MIN, costPerNano * (deadlineNanos - nowNanos) / 2)) {
-            rejectedInInterval = true;
+        if (rejects(deadlineNanos - nowNanos, nowNanos)) {
             return Optional.empty();
         }
         Permit permit = new Permit(Math.max(COST_MIN, Math.min(COST_MAX, sizeBytes)), nowNanos);
@@ -68,26 +66,43 @@ final class SendBacklogLimiter {
         return Optional.of(permit);
     }
 
-    private synchronized void onEnded(Permit send, boolean answered, long nowNanos) {
-        discardOldMeasurement(nowNanos);
-        boolean backlog = costInFlight >= BACKLOG_COST_MIN;
-        boolean slow = backlog && nowNanos - send.startNanos >= SLOW_SEND_NANOS;
-        costInFlight -= send.cost;
-        if (state == State.UNLIMITED) {
-            if (slow) {
-                startInterval(State.MEASURING, nowNanos);
-            }
-            return;
+    /** Returns whether a send must be rejected, and then assumes that the caller rejects it. */
+    synchronized boolean rejects(long timeoutNanos, long nowNanos) {
+        endIntervalIfDue(nowNanos);
+        if (state != State.LIMITING
+                || costInFlight < Math.max((double) BACKLOG_COST_MIN, costPerNano * timeoutNanos / 3)) {
+            return false;
         }
+        limitedUntilNanos = nowNanos + LIMIT_AFTER_REJECTION_NANOS;
+        return true;
+    }
+
+    private synchronized void onEnded(Permit send, boolean answered, long nowNanos) {
+        lastSendWasSlow = nowNanos - send.startNanos >= SLOW_SEND_NANOS;
+        costInFlight -= send.cost;
         costAnsweredInInterval += answered ? send.cost : 0;
-        long elapsedNanos = nowNanos - intervalStartNanos;
-        if (state == State.MEASURING && !backlog) {
+        if (state == State.UNLIMITED && hasSlowBacklog()) {
+            limitedUntilNanos = nowNanos;
+            startInterval(State.MEASURING, nowNanos);
+        } else if (state == State.MEASURING && costInFlight < BACKLOG_COST_MIN) {
             state = State.UNLIMITED;
-        } else if (elapsedNanos >= INTERVAL_NANOS) {
+        }
+        endIntervalIfDue(nowNanos);
+    }
+
+    private boolean hasSlowBacklog() {
+        return lastSendWasSlow && costInFlight >= BACKLOG_COST_MIN;
+    }
+
+    /** Arriving sends also end an interval, because an overloaded leader may answer nothing for seconds. */
+    private void endIntervalIfDue(long nowNanos) {
+        long elapsedNanos = nowNanos - intervalStartNanos;
+        if (state != State.UNLIMITED && elapsedNanos >= INTERVAL_NANOS) {
             // Sends finish in batches, so the throughput of a single interval varies widely.
             double measured = (double) costAnsweredInInterval / elapsedNanos;
             costPerNano = state == State.MEASURING ? measured : (costPerNano + measured) / 2;
-            startInterval(slow || rejectedInInterval ? State.LIMITING : State.UNLIMITED, nowNanos);
+            boolean overloaded = hasSlowBacklog() || nowNanos - limitedUntilNanos < 0;
+            startInterval(overloaded ? State.LIMITING : State.UNLIMITED, nowNanos);
         }
     }
 
@@ -95,12 +110,5 @@ final class SendBacklogLimiter {
         state = next;
         intervalStartNanos = nowNanos;
         costAnsweredInInterval = 0;
-        rejectedInInterval = false;
-    }
-
-    private void discardOldMeasurement(long nowNanos) {
-        if (nowNanos - intervalStartNanos > MEASUREMENT_LIFETIME_NANOS) {
-            state = State.UNLIMITED;
-        }
     }
 }

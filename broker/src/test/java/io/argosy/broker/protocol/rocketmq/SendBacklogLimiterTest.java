@@ -40,6 +40,27 @@ final class SendBacklogLimiterTest {
     }
 
     @Test
+    void limitBeginsEvenIfNothingIsAnsweredAfterASlowSend() {
+        run(1, 3_000, 0);
+        inFlight.remove().permit.release(true, nowNanos);
+
+        run(1, 3_000, 0);
+
+        assertThat(rejected).isEqualTo(1_500);
+    }
+
+    @Test
+    void burstOfRetriesAfterAQuietSecondIsLimited() {
+        run(5, 3_000, 1_000);
+        run(2, 300, 1_000);
+        assertThat(inFlight).isEmpty();
+
+        run(1, 9_000, 1_000);
+
+        assertThat(inFlight).hasSizeLessThan(1_000);
+    }
+
+    @Test
     void pauseUnderHeavyTrafficCausesNoRejection() {
         for (int pause = 0; pause < 3; pause++) {
             run(2, 5_000, 0);

@@ -2,6 +2,7 @@ package io.argosy.server.listener;
 
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
 import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.route.KnownAddressLists;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
@@ -12,7 +13,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state of one client connection, from the completed handshake until it closes. Compared by identity. */
@@ -33,6 +36,7 @@ public final class ClientConnection {
     private final UnreadResponseCounter unreadResponseCounter;
     private final @Nullable RequestFlowController flowController;
     private final List<Runnable> closeCallbacks = new ArrayList<>();
+    private final KnownAddressLists knownAddressLists = new KnownAddressLists();
     private final Runnable enableLargeFrames;
     private boolean largeHttp2FramesEnabled;
     private boolean closed;
@@ -44,7 +48,7 @@ public final class ClientConnection {
     private volatile boolean peerMayBeServer;
     private volatile boolean encrypted;
     private volatile boolean shared;
-    private volatile long rejectsSendsUntilNanos = System.nanoTime();
+    private volatile BooleanSupplier overloaded = () -> false;
 
     /**
      * Creates the state of a new connection.
@@ -164,18 +168,24 @@ public final class ClientConnection {
         return limits;
     }
 
-    /** Makes the {@link EarlySendRejector} reject the gRPC sends that arrive within this time. */
-    public void rejectSendsFor(long nanos) {
-        rejectsSendsUntilNanos = System.nanoTime() + nanos;
+    /** Sets the condition under which this connection's sends are rejected before they are decoded. */
+    public void rejectSendsWhile(BooleanSupplier condition) {
+        overloaded = condition;
     }
 
-    /** Records that a server forwards the calls of several users here, so that one user's rejection must not affect the others. */
+    /** Records that a server forwards the calls of several clients here, so that no client's state is kept here. */
     void markShared() {
         shared = true;
     }
 
-    boolean rejectsSends() {
-        return !shared && System.nanoTime() - rejectsSendsUntilNanos < 0;
+    /** Returns the address lists that this client was sent in routes, or empty if several clients share the connection. */
+    public Optional<KnownAddressLists> knownAddressLists() {
+        return shared ? Optional.empty() : Optional.of(knownAddressLists);
+    }
+
+    /** Returns whether the send that is arriving must be rejected because of overload. */
+    public boolean rejectsSends() {
+        return !shared && overloaded.getAsBoolean();
     }
 
     /**

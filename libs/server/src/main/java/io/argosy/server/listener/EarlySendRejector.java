@@ -16,7 +16,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 
 /**
- * Rejects the sends of a connection that {@link ClientConnection#rejectSendsFor} has marked, before gRPC sees them
+ * Rejects the sends of a connection that {@link ClientConnection#rejectSendsWhile} has marked, before gRPC sees them
  * (ADR 76). A rejection by a call handler costs almost as much as a send, and RocketMQ's producers try each send three
  * times. Runs on the connection's thread.
  */
@@ -63,10 +63,10 @@ final class EarlySendRejector extends Http2FrameListenerDecorator {
             int padding,
             boolean endOfStream)
             throws Http2Exception {
-        if (connection.rejectsSends()
-                && !endOfStream
+        if (!endOfStream
                 && SEND_PATH.contentEquals(headers.path())
-                && http2.numActiveStreams() <= OPEN_STREAMS_MAX) {
+                && http2.numActiveStreams() <= OPEN_STREAMS_MAX
+                && connection.rejectsSends()) {
             flow.discard(stream);
         } else {
             super.onHeadersRead(context, stream, headers, dependency, weight, exclusive, padding, endOfStream);

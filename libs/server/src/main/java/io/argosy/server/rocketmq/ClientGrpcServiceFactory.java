@@ -37,9 +37,6 @@ public final class ClientGrpcServiceFactory {
 
     private static final Logger log = LoggerFactory.getLogger(ClientGrpcServiceFactory.class);
 
-    private static final ThreadLocal<NetworkThreadBacklog> BACKLOGS =
-            ThreadLocal.withInitial(NetworkThreadBacklog::new);
-
     private final BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> headerAuthenticator;
     private final Supplier<Namespaces> namespaces;
     private final InstantSource clock;
@@ -128,7 +125,7 @@ public final class ClientGrpcServiceFactory {
             return;
         }
         if (call.connection().isGrpc()) {
-            NetworkThreadBacklog backlog = BACKLOGS.get();
+            NetworkThreadBacklog backlog = NetworkThreadBacklog.ofCurrentThread();
             backlog.onRead(nanoClock.getAsLong());
             EventLoops.runAfterCurrentInput(Context.current().wrap(() -> {
                 call.setBacklogWaitNanos(backlog.onDispatch(nanoClock.getAsLong()));

@@ -1,7 +1,9 @@
 package io.argosy.server.rocketmq;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
@@ -24,7 +26,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 
 /**
  * A client's gRPC call, with its request and responses as raw bytes. Any thread can send responses; those sent after
@@ -362,7 +365,29 @@ public final class IncomingCall implements RequestSizeListener {
         reject(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
     }
 
-    public synchronized void sendResponse(ByteString response) {
+    public void sendResponse(ByteString response) {
+        send(
+                method == ClientRpcMethod.QUERY_ROUTE && headers.isRocketMqJava()
+                        ? withKnownAddressLists(response)
+                        : response);
+    }
+
+    /** This works on the encoded route, because a name server may have got it from a broker. */
+    private ByteString withKnownAddressLists(ByteString encoded) {
+        QueryRouteResponse route;
+        try {
+            route = QueryRouteResponse.parseFrom(encoded);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a server of the cluster has encoded an invalid route", e);
+        }
+        return connection
+                .knownAddressLists()
+                .map(known ->
+                        known.restoreIn(route, deadline.nanoClock().getAsLong()).toByteString())
+                .orElse(encoded);
+    }
+
+    private synchronized void send(ByteString response) {
         if (ended) {
             return;
         }
@@ -388,13 +413,18 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Rejects a send with the only code after which RocketMQ's gRPC producers back off. The connection's next sends are
-     * rejected too: until its thread has read it again, and for less time than the admitted sends keep the broker busy.
+     * Rejects a send with the only code after which RocketMQ's gRPC producers back off. From now on, the connection checks
+     * for overload before it decodes a send, which makes a rejection cheaper.
+     *
+     * @param tooManyInFlight tells whether the user's sends in flight leave no room for one with the given timeout
      */
-    public void rejectOverloaded() {
+    public void rejectOverloaded(LongPredicate tooManyInFlight, LongSupplier nanoClock) {
+        long timeoutNanos = deadline.timeoutNanos();
+        boolean grpc = connection.isGrpc();
+        connection.rejectSendsWhile(
+                () -> (grpc && NetworkThreadBacklog.ofCurrentThread().onHeaders(nanoClock) > timeoutNanos / 2)
+                        || tooManyInFlight.test(timeoutNanos));
         connection.limits().loadShedding().countRejectedSend();
-        connection.rejectSendsFor(
-                backlogWaitNanos + Math.min(deadline.timeoutNanos() / 4, TimeUnit.SECONDS.toNanos(1)));
         reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);
     }
 

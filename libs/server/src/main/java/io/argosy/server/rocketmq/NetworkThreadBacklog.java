@@ -1,6 +1,8 @@
 package io.argosy.server.rocketmq;
 
+import io.argosy.wire.grpc.EventLoops;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Estimates how long gRPC requests have waited for a network thread (ADR 76). The thread works in passes: it reads all
@@ -15,11 +17,18 @@ final class NetworkThreadBacklog {
     /** Limits what one pause adds to the duration of a pass. */
     static final long NANOS_PER_REQUEST_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
+    private static final ThreadLocal<NetworkThreadBacklog> INSTANCES =
+            ThreadLocal.withInitial(NetworkThreadBacklog::new);
+
     private int requestsInPass;
     private int undispatchedRequests;
     private long passNanos;
     private long previousPassNanos;
     private long lastEventNanos;
+
+    static NetworkThreadBacklog ofCurrentThread() {
+        return INSTANCES.get();
+    }
 
     /** Records a request, for which {@link #onDispatch} must be called later. */
     void onRead(long nowNanos) {
@@ -39,6 +48,14 @@ final class NetworkThreadBacklog {
         undispatchedRequests--;
         advanceTo(nowNanos);
         return hasBacklog() ? previousPassNanos + passNanos : 0;
+    }
+
+    /** Records a request whose headers are being read, and returns the longest time that it may have waited. */
+    long onHeaders(LongSupplier nanoClock) {
+        onRead(nanoClock.getAsLong());
+        long waitNanos = hasBacklog() ? previousPassNanos + passNanos : previousPassNanos;
+        EventLoops.runAfterCurrentInput(() -> onDispatch(nanoClock.getAsLong()));
+        return waitNanos;
     }
 
     private void advanceTo(long nowNanos) {

@@ -47,7 +47,7 @@ final class EarlySendRejectorTest {
                 () -> 0);
         client = connect();
         assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);
-        handledCalls.get(0).rejectSendsFor(TimeUnit.HOURS.toNanos(1));
+        handledCalls.get(0).rejectSendsWhile(() -> true);
     }
 
     @AfterEach
@@ -79,7 +79,7 @@ final class EarlySendRejectorTest {
                 .isEqualTo(Code.OK);
         assertThat(send(connect(), 1).getCode()).isEqualTo(Code.OK);
 
-        handledCalls.get(0).rejectSendsFor(0);
+        handledCalls.get(0).rejectSendsWhile(() -> false);
 
         assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);
     }

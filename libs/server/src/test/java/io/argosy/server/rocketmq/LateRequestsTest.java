@@ -39,6 +39,7 @@ final class LateRequestsTest {
     private final AtomicInteger callsFromBacklog = new AtomicInteger();
     private final AtomicLong clockNanos = new AtomicLong();
     private volatile long nanosPerClockRead;
+    private volatile boolean overloaded;
     private Server server;
     private Connection client;
 
@@ -49,7 +50,11 @@ final class LateRequestsTest {
                 call -> {
                     handledCalls.incrementAndGet();
                     callsFromBacklog.addAndGet(call.isDelayedByBacklog() ? 1 : 0);
-                    call.reject(Code.OK, "done");
+                    if (overloaded) {
+                        call.rejectOverloaded(timeoutNanos -> false, () -> clockNanos.addAndGet(nanosPerClockRead));
+                    } else {
+                        call.reject(Code.OK, "done");
+                    }
                 },
                 (call, headers) -> new ServerCall.Listener<ByteString>() {},
                 () -> clockNanos.addAndGet(nanosPerClockRead));
@@ -141,6 +146,27 @@ final class LateRequestsTest {
         client.assertCallsAreAnswered();
 
         assertThat(callsFromBacklog).hasValue(1);
+    }
+
+    @Test
+    void afterARejectionSendsSkipTheHandlerWhileTheThreadHasABacklog() throws Exception {
+        overloaded = true;
+        client.assertCallsAreAnswered();
+        overloaded = false;
+        nanosPerClockRead = NetworkThreadBacklog.NANOS_PER_REQUEST_MAX;
+        int sends = 2 * NetworkThreadBacklog.BACKLOG_REQUESTS_MIN;
+        for (int i = 1; i < sends; i++) {
+            client.writeData(client.openStream("60S"), Connection.END_OF_STREAM, message(0));
+        }
+        client.assertCallsAreAnswered();
+
+        assertThat(limits.loadShedding().rejectedSends()).isGreaterThan(sends / 2);
+
+        nanosPerClockRead = 0;
+        client.assertCallsAreAnswered();
+        long rejected = limits.loadShedding().rejectedSends();
+        client.assertCallsAreAnswered();
+        assertThat(limits.loadShedding().rejectedSends()).isEqualTo(rejected);
     }
 
     private static byte[] message(int bytes) {
