@@ -54,7 +54,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     /** The transaction of messages that are not part of a Kafka transaction. */
     public static final long NO_TRANSACTION = 0;
 
-    /** The transaction of aborted messages whose place compaction has kept. */
+    /** The transaction of aborted messages whose place compaction has kept, and of the messages of a lost history file. */
     static final long ALWAYS_ABORTED = -1;
 
     /** The batch time of messages that are not a record batch. */

@@ -80,12 +80,13 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
         return ConsecutiveMessageRange.decode(extent.endOffset() - 1, 0, range);
     }
 
+    /** The log index of these ranges only orders them. They count as aborted, so that no reader looks them up in that entry. */
     private static byte[] lostRanges(HistoryExtent extent) {
         ByteArrayOutputStream ranges = new ByteArrayOutputStream();
         for (long left = extent.endOffset() - extent.firstOffset(); left > 0; left -= LOST_RANGE_MESSAGES_MAX) {
             int count = (int) Math.min(left, LOST_RANGE_MESSAGES_MAX);
-            ranges.writeBytes(
-                    encode(extent, extent.lastLogIndex(), extent.lastMillis(), count, extent.queueBytesAtEnd()));
+            byte[] range = encode(extent, extent.lastLogIndex(), extent.lastMillis(), count, extent.queueBytesAtEnd());
+            ranges.writeBytes(ConsecutiveMessageRange.withTransaction(range, ConsecutiveMessageRange.ALWAYS_ABORTED));
         }
         return ranges.toByteArray();
     }

@@ -437,7 +437,24 @@ class MovedMessagesTest extends HistoryFixture {
     }
 
     @Test
-    void messagesOfALostFileAreSkippedAtTheirOffsets() {
+    void lostOffsetsAreNotMatchedWithTheLastLogEntryOfTheirFile() {
+        leader.raft.trimOnlyWholeSegments();
+        HistoryFile file = moveThreeFilesAndReturnTheSecond();
+        StoredMessage last = messages(TOPIC).get(3);
+
+        leader.commit(new DropHistoryFile(now(), file.id(), true));
+
+        assertThat(leader.messageLog.cachedEntry(last.logIndex())).isPresent();
+        assertThat(leader.read(TOPIC, 0, 2, 1)).singleElement().matches(StoredMessage::isLost, "is lost");
+        assertThat(leader.queues.offsetOf(TOPIC, 0, last.logIndex(), 0)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void messagesOfALostFileAreSkippedAtTheirOffsets(boolean logKeepsEntries) {
+        if (logKeepsEntries) {
+            leader.raft.trimOnlyWholeSegments();
+        }
         HistoryFile file = moveThreeFilesAndReturnTheSecond();
         List<StoredMessage> all = messages(TOPIC);
 
