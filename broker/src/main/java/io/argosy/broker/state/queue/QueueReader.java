@@ -82,7 +82,8 @@ public final class QueueReader {
 
     /**
      * Reads the messages of the given ranges in order, until their total size reaches {@code bytesMax}. At least one
-     * message is read unless the list is empty. If compaction has removed the messages meanwhile, later ones are returned. The future is already complete on return if all messages were cached.
+     * message is read unless the list is empty. If compaction has removed the messages meanwhile, either cached copies
+     * of them or later messages are returned. The future is already complete on return if all messages were cached.
      *
      * @param ranges the message ranges in ascending log order, as {@link QueueIndex#locate} returns them
      * @return a future that fails with a possibly wrapped {@link CorruptEntryException} or {@link TrimmedException} if

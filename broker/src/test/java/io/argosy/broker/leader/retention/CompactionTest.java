@@ -351,8 +351,34 @@ class CompactionTest extends HistoryFixture {
         assertThat(records()).hasSizeBetween(3, 5).doesNotContain("0:old=1");
     }
 
+    /** A read that overlaps a pass may return removed messages. The newer message of each key follows them. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyAReadThatLocatedBeforeAPassCanReturnRemovedMessages(boolean logKeepsEntries) {
+        if (logKeepsEntries) {
+            leader.raft.trimOnlyWholeSegments();
+        }
+        createTopic(1);
+        send("a=1", "b=1", "c=1", "b=2");
+        moveAndTrimWholeLog(leader);
+        List<StoredMessage> all = messages(TOPIC);
+        List<StoredMessage> survivors = List.of(all.get(0), all.get(2), all.get(3));
+        var reader = new QueueReader(leader.messageLog, leader.topics, leader.queues);
+        var located = leader.queues.locate(TOPIC, 0, 0, 4);
+        // A partial read leaves the whole batch in the reader's caches.
+        assertThat(reader.read(TOPIC, 0, located, 1).join()).containsExactly(all.get(0));
+
+        settle();
+
+        assertThat(reader.read(TOPIC, 0, located, 1 << 20).join()).isIn(all, survivors);
+        assertThat(reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, 0, 4), 1 << 20)
+                        .join())
+                .isEqualTo(survivors);
+        assertThat(messages(TOPIC)).isEqualTo(survivors);
+    }
+
     @Test
-    void readerThatLocatedBeforeAPassGetsTheSurvivors() {
+    void readerWhoseBatchAPassHasReplacedGetsTheSurvivors() {
         createTopic(1);
         send("a=1", "b=1", "c=1", "b=2");
         moveAndTrimWholeLog(leader);
