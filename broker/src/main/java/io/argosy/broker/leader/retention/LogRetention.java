@@ -80,6 +80,9 @@ public final class LogRetention {
     /** A smaller log is not worth a new segment. */
     private static final double ROLLED_LOG_RATIO_MIN = 0.02;
 
+    /** On a full disk, the limit shrinks with the log. Without this minimum, the commands of each trim would cause another. */
+    private static final long FULL_DISK_ROLLED_LOG_BYTES_MIN = 64 << 10;
+
     /** How long a trim that exceeds {@link #RATIO_PER_TRIM_MAX} waits for the backup. Even a healthy one lacks the newest entries. */
     private static final long BACKUP_WAIT_MILLIS = 5000;
 
@@ -220,7 +223,8 @@ public final class LogRetention {
         // Only sends fill a segment, so the only one would stay for as long as they are rejected.
         if (gate.rejectionReason().isPresent()
                 && segments.sealed().isEmpty()
-                && segments.bytes() >= ROLLED_LOG_RATIO_MIN * limitBytes) {
+                && segments.bytes() >= ROLLED_LOG_RATIO_MIN * limitBytes
+                && (config.capacity().isFixed() || segments.bytes() >= FULL_DISK_ROLLED_LOG_BYTES_MIN)) {
             raft.rollSegment();
         }
         if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
