@@ -16,8 +16,8 @@ final class SendBacklogLimiter {
     private static final long SLOW_SEND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The limit outlasts a rejection by this time, because the retries arrive in bursts after their backoff. */
-    private static final long LIMIT_AFTER_REJECTION_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** After a rejection, the limit outlasts the last slow send by this time, because the retries arrive in bursts. */
+    private static final long LIMIT_EXTENSION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     // The cost of a send is its size within these bounds.
     private static final int COST_MIN = 4 << 10;
@@ -38,6 +38,7 @@ final class SendBacklogLimiter {
     private long intervalStartNanos;
     private long costAnsweredInInterval;
     private boolean lastSendWasSlow;
+    private long lastSlowSendEndNanos;
     private long limitedUntilNanos;
 
     /** An admitted send, which must be ended exactly once. */
@@ -73,12 +74,13 @@ final class SendBacklogLimiter {
                 || costInFlight < Math.max((double) BACKLOG_COST_MIN, costPerNano * timeoutNanos / 3)) {
             return false;
         }
-        limitedUntilNanos = nowNanos + LIMIT_AFTER_REJECTION_NANOS;
+        limitedUntilNanos = lastSlowSendEndNanos + LIMIT_EXTENSION_NANOS;
         return true;
     }
 
     private synchronized void onEnded(Permit send, boolean answered, long nowNanos) {
         lastSendWasSlow = nowNanos - send.startNanos >= SLOW_SEND_NANOS;
+        lastSlowSendEndNanos = lastSendWasSlow ? nowNanos : lastSlowSendEndNanos;
         costInFlight -= send.cost;
         costAnsweredInInterval += answered ? send.cost : 0;
         if (state == State.UNLIMITED && hasSlowBacklog()) {

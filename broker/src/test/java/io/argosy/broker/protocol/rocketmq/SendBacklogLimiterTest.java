@@ -61,6 +61,17 @@ final class SendBacklogLimiterTest {
     }
 
     @Test
+    void limitEndsAlthoughItRejectsBurstsThatTheBrokerStoresQuickly() {
+        run(5, 3_000, 1_000);
+        for (int burst = 0; burst < 3; burst++) {
+            run(2, 0, 100_000);
+            run(1, 20_000, 100_000, 1);
+        }
+
+        assertThat(rejected).isZero();
+    }
+
+    @Test
     void pauseUnderHeavyTrafficCausesNoRejection() {
         for (int pause = 0; pause < 3; pause++) {
             run(2, 5_000, 0);
@@ -98,9 +109,13 @@ final class SendBacklogLimiterTest {
     }
 
     private void run(int seconds, int offeredPerSecond, int storedPerSecond) {
+        run(seconds, offeredPerSecond, storedPerSecond, TICKS_PER_SECOND);
+    }
+
+    private void run(int rounds, int offeredPerSecond, int storedPerSecond, int ticksPerRound) {
         acknowledged = 0;
         rejected = 0;
-        for (int tick = 0; tick < seconds * TICKS_PER_SECOND; tick++) {
+        for (int tick = 0; tick < rounds * ticksPerRound; tick++) {
             long deadlineNanos = nowNanos + TIMEOUT_NANOS;
             for (int i = 0; i < offeredPerSecond / TICKS_PER_SECOND; i++) {
                 limiter.tryAcquire(1_024, deadlineNanos, nowNanos)

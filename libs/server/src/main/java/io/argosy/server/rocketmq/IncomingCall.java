@@ -56,6 +56,10 @@ public final class IncomingCall implements RequestSizeListener {
     /** The total size up to which a call's responses do not count against the server's response memory limit. */
     private static final int BUDGET_EXEMPT_RESPONSE_BYTES_MAX = 4 << 10;
 
+    /** The clients' default timeout. One nearly expired call must not make a connection reject its later sends sooner. */
+    private static final long EARLY_CHECK_TIMEOUT_NANOS_MIN =
+            Duration.ofSeconds(3).toNanos();
+
     private final ServerCall<ByteString, ByteString> call;
     private final ClientRpcMethod method;
     private final ClientHeaders headers;
@@ -419,7 +423,7 @@ public final class IncomingCall implements RequestSizeListener {
      * @param tooManyInFlight tells whether the user's sends in flight leave no room for one with the given timeout
      */
     public void rejectOverloaded(LongPredicate tooManyInFlight, LongSupplier nanoClock) {
-        long timeoutNanos = deadline.timeoutNanos();
+        long timeoutNanos = Math.max(deadline.timeoutNanos(), EARLY_CHECK_TIMEOUT_NANOS_MIN);
         boolean grpc = connection.isGrpc();
         connection.rejectSendsWhile(
                 () -> (grpc && NetworkThreadBacklog.ofCurrentThread().onHeaders(nanoClock) > timeoutNanos / 2)

@@ -5,6 +5,7 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteResponse;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +23,9 @@ public final class KnownAddressLists {
      * that were valid for longer have therefore been connected. The client's first refresh comes after 10 s.
      */
     private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+    /** No client retries a FIFO message on another broker, and version 5.0 does not retry a transaction at all. */
+    private static final Set<MessageType> TYPES_WITHOUT_FAILOVER = Set.of(MessageType.FIFO, MessageType.TRANSACTION);
 
     private record Lists(Map<String, Endpoints> byBroker, long firstSentNanos, boolean confirmed) {}
 
@@ -47,7 +51,7 @@ public final class KnownAddressLists {
             if (known != null
                     && !known.equals(queue.getBroker().getEndpoints())
                     && queue.getPermission() == Permission.READ_WRITE
-                    && !queue.getAcceptMessageTypesList().contains(MessageType.FIFO)) {
+                    && Collections.disjoint(queue.getAcceptMessageTypesList(), TYPES_WITHOUT_FAILOVER)) {
                 queue.setPermission(Permission.WRITE).getBrokerBuilder().setEndpoints(known);
             }
         }

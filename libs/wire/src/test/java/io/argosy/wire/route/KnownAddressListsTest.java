@@ -52,12 +52,13 @@ final class KnownAddressListsTest {
         assertThat(send(WITHOUT_FIRST, 90)).isEqualTo(WITHOUT_FIRST);
     }
 
-    @Test
-    void fifoTopicGetsOnlyLiveReplicas() {
+    @ParameterizedTest
+    @ValueSource(strings = {"FIFO", "TRANSACTION"})
+    void topicWhoseSendsCannotChangeTheirBrokerGetsOnlyLiveReplicas(MessageType type) {
         runClient();
-        QueryRouteResponse fifo = route(MessageType.FIFO, 4, 1);
+        QueryRouteResponse plain = route(type, 4, 1);
 
-        assertThat(send(fifo, 40)).isEqualTo(fifo);
+        assertThat(send(plain, 40)).isEqualTo(plain);
     }
 
     @Test
