@@ -32,6 +32,7 @@ public final class RangeDelivery {
 
     private static final int FIELD_NUMBER = 7003;
     private static final int HANDLE_OFFSET_POSITION = 18;
+    private static final int COUNT_FIELD_BYTES_MAX = 10;
 
     private RangeDelivery() {}
 
@@ -74,7 +75,9 @@ public final class RangeDelivery {
 
     /** Returns how many messages an encoded response delivers, with or without ranges. Reads only the first field. */
     public static int messageCount(ByteString response) {
-        CodedInputStream in = response.newCodedInput();
+        // A stream over the whole response would first list all its pieces, which are two per message.
+        CodedInputStream in = response.substring(0, Math.min(response.size(), COUNT_FIELD_BYTES_MAX))
+                .newCodedInput();
         try {
             return switch (WireFormat.getTagFieldNumber(in.readTag())) {
                 case RangeReceiveResponse.MESSAGE_FIELD_NUMBER -> 1;
