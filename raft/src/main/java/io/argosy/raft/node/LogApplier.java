@@ -33,7 +33,7 @@ final class LogApplier implements SteppedWorker {
      * How long committed entries accumulate before they are applied as one batch, if no caller is waiting for them.
      * Without this delay, a follower would spend more on applying small batches than on its disk writes.
      */
-    private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final long CORRUPTION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);

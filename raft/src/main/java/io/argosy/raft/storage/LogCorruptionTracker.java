@@ -65,18 +65,20 @@ final class LogCorruptionTracker {
 
     /** Returns the first index of the corrupt entries that may be torn writes, or 0 if there are none. */
     long firstPossiblyTornIndex() {
-        return possiblyTornRanges.stream()
-                .mapToLong(CorruptRange::fromIndex)
-                .min()
-                .orElse(0);
+        long first = 0; // Every fsync asks for this and the last index, so neither uses a stream.
+        for (CorruptRange range : possiblyTornRanges) {
+            first = first == 0 ? range.fromIndex() : Math.min(first, range.fromIndex());
+        }
+        return first;
     }
 
     /** Returns the last index of the corrupt entries that may be torn writes, or 0 if there are none. */
     long lastPossiblyTornIndex() {
-        return possiblyTornRanges.stream()
-                .mapToLong(CorruptRange::toIndex)
-                .max()
-                .orElse(0);
+        long last = 0;
+        for (CorruptRange range : possiblyTornRanges) {
+            last = Math.max(last, range.toIndex());
+        }
+        return last;
     }
 
     /**

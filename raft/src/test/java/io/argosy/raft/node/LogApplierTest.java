@@ -59,7 +59,7 @@ class LogApplierTest {
     void entriesWithoutWaitersAreBatched() {
         applier.applyUpTo(1, false);
         assertThat(wakeCount).hasValue(1);
-        assertThat(runUntilIdle()).isBetween(1L, TimeUnit.MILLISECONDS.toNanos(20));
+        assertThat(runUntilIdle()).isBetween(1L, TimeUnit.MILLISECONDS.toNanos(50));
         assertThat(applier.appliedIndex()).isEqualTo(1);
 
         applier.applyUpTo(2, false);
