@@ -19,7 +19,8 @@ Usage: scripts/bench-failover.sh [--parts PART,...] [--trials N] [OPTION...]
   --failures F,...  kill, freeze or cut, followed by -leader or -follower. cut drops all packets, and needs nft
                     (default: all six for argosy, otherwise kill-leader,freeze-leader)
   --max-seconds N   end a failure after this time, even if a client has not recovered (default 70)
-  --rest N          seconds to wait before each trial; after 30, all clients have current routes (default 0)
+  --rest N          seconds to wait before each trial (default 10, the heartbeat interval of gRPC clients);
+                    after 30, all clients have current routes
   --families F,...  overload: argosy, grpc, remoting-5, remoting-4 or kafka (default: all except remoting-4)
   --clients N       connections: the number of clients (default 5000)
   --baseline BUILD  connections: a built checkout, or a commit, which is built once in DIR/commits
@@ -45,7 +46,7 @@ need_list() {
 }
 
 dir=$PWD/data/bench parts=argosy trials='' failures='' max_seconds=70 families=argosy,grpc,remoting-5,kafka
-rest=0 clients=5000 baseline='' report=no publish=()
+rest=10 clients=5000 baseline='' report=no publish=()
 while [ $# -gt 0 ]; do
   case $1 in
     --parts) need_list "$1" 'argosy|rocketmq|kafka|overload|connections' "${2:-}"; parts=$2; shift 2 ;;
