@@ -18,6 +18,7 @@ import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.protocol.RequestNamespaceResolver;
 import io.argosy.wire.protocol.RequestNamespaceResolver.Qualified;
 import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.KnownAddressLists;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import java.time.Duration;
@@ -371,7 +372,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     public void sendResponse(ByteString response) {
         send(
-                method == ClientRpcMethod.QUERY_ROUTE && headers.isRocketMqJava()
+                method == ClientRpcMethod.QUERY_ROUTE && KnownAddressLists.supports(headers)
                         ? withKnownAddressLists(response)
                         : response);
     }

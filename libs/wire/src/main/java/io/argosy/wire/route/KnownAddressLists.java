@@ -5,7 +5,7 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteResponse;
-import java.util.Collections;
+import io.argosy.wire.protocol.ClientHeaders;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -24,12 +24,14 @@ public final class KnownAddressLists {
      */
     private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(8);
 
-    /** No client retries a FIFO message on another broker, and version 5.0 does not retry a transaction at all. */
-    private static final Set<MessageType> TYPES_WITHOUT_FAILOVER = Set.of(MessageType.FIFO, MessageType.TRANSACTION);
-
     private record Lists(Map<String, Endpoints> byBroker, long firstSentNanos, boolean confirmed) {}
 
     private final Map<String, Lists> byBrokerGroup = new HashMap<>();
+
+    /** Returns whether this is a tested client. Versions up to 5.0.7 would not retry a transactional send on another list. */
+    public static boolean supports(ClientHeaders client) {
+        return client.isRocketMqJava() && client.clientVersion().equals("5.2.0");
+    }
 
     /** Records the lists of a route for this client, and returns the route that the client should get. */
     public synchronized QueryRouteResponse restoreIn(QueryRouteResponse route, long nowNanos) {
@@ -51,7 +53,7 @@ public final class KnownAddressLists {
             if (known != null
                     && !known.equals(queue.getBroker().getEndpoints())
                     && queue.getPermission() == Permission.READ_WRITE
-                    && Collections.disjoint(queue.getAcceptMessageTypesList(), TYPES_WITHOUT_FAILOVER)) {
+                    && !queue.getAcceptMessageTypesList().contains(MessageType.FIFO)) {
                 queue.setPermission(Permission.WRITE).getBrokerBuilder().setEndpoints(known);
             }
         }

@@ -52,11 +52,10 @@ final class KnownAddressListsTest {
         assertThat(send(WITHOUT_FIRST, 90)).isEqualTo(WITHOUT_FIRST);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"FIFO", "TRANSACTION"})
-    void topicWhoseSendsCannotChangeTheirBrokerGetsOnlyLiveReplicas(MessageType type) {
+    @Test
+    void fifoTopicGetsOnlyLiveReplicas() {
         runClient();
-        QueryRouteResponse plain = route(type, 4, 1);
+        QueryRouteResponse plain = route(MessageType.FIFO, 4, 1);
 
         assertThat(send(plain, 40)).isEqualTo(plain);
     }
@@ -89,6 +88,8 @@ final class KnownAddressListsTest {
                         id, "10.0.0." + id, 10911, "admin", !List.of(omitted).contains(id)))
                 .toList();
         BrokerGroup group = new BrokerGroup("g1", Optional.empty(), 1, Optional.empty(), replicas, Optional.empty());
+        List<MessageType> types =
+                type == MessageType.FIFO ? List.of(type) : List.of(type, MessageType.DELAY, MessageType.TRANSACTION);
         return new RouteEncoder(new RouteSource() {
                     @Override
                     public List<BrokerGroup> allBrokerGroups() {
@@ -97,7 +98,7 @@ final class KnownAddressListsTest {
 
                     @Override
                     public List<TopicQueues> queuesPerBrokerGroup(String topic) {
-                        return List.of(new TopicQueues(group, queues, List.of(type)));
+                        return List.of(new TopicQueues(group, queues, types));
                     }
                 })
                 .queryRoute(Resource.newBuilder().setName("t").build(), "", GrpcClientType.JAVA);
