@@ -28,6 +28,7 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The worker that makes log entries, terms and votes durable in request order, and then sends the messages that waited
@@ -117,6 +118,7 @@ final class RaftLogWriter implements SteppedWorker {
     private long nextSpaceCheckNanos;
     private long slowestIoNanos;
     private long nextSlowIoWarningNanos;
+    private boolean lastRollFailed;
 
     /** Callbacks to the event loop, invoked on the writer thread. */
     interface WriterListener {
@@ -222,8 +224,11 @@ final class RaftLogWriter implements SteppedWorker {
                 () -> {
                     try {
                         raftLog.rollSegment();
+                        lastRollFailed = false;
                     } catch (DiskFullException e) {
-                        log.debug("disk full, cannot start a new log segment reason={}", e.getMessage());
+                        log.atLevel(lastRollFailed ? Level.DEBUG : Level.WARN)
+                                .log("disk full, cannot start a new log segment reason={}", e.getMessage());
+                        lastRollFailed = true;
                     }
                 },
                 () -> {});
