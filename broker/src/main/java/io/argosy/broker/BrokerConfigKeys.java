@@ -19,6 +19,7 @@ import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ListenAddressKeys;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerConfigKeys;
+import io.argosy.wire.name.ReplicaIdRange;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.tls.ServerTlsConfig;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ final class BrokerConfigKeys {
     private static final long GIB = 1L << 30;
     private static final long TIB = 1L << 40;
 
-    private static final ConfigValueType<Integer> REPLICA_ID = ConfigValueType.integer(1, 1023);
+    private static final ConfigValueType<Integer> REPLICA_ID = ConfigValueType.integer(1, ReplicaIdRange.MAX);
     private static final ElectionTiming TIMING = ElectionTiming.DEFAULT;
     private static final RaftConfig.ReplicationLimits DEFAULT_REPLICATION_LIMITS = RaftConfig.ReplicationLimits.DEFAULT;
     private static final RaftConfig.StorageConfig DEFAULT_STORAGE_CONFIG = RaftConfig.StorageConfig.DEFAULT;

@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.server.config.ConfigValueType;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.name.ReplicaIdRange;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ import java.util.stream.Collectors;
  */
 public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
 
-    private static final ConfigValueType<Integer> ID = ConfigValueType.integer(1, 1023);
+    private static final ConfigValueType<Integer> ID = ConfigValueType.integer(1, ReplicaIdRange.MAX);
 
     /**
      * Parses {@code 1.client=host:port,1.peer=host:port,1.admin=host:port,2.client=...}, or the equivalent nested map
@@ -27,7 +28,7 @@ public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
      */
     static final ConfigValueType<SortedMap<Integer, ReplicaAddresses>> MAP = new ConfigValueType<>(
             "map",
-            "for each replica id (1 to 1023): client, peer and admin = host:port",
+            "for each replica id (1 to " + ReplicaIdRange.MAX + "): client, peer and admin = host:port",
             ReplicaAddresses::parseAll,
             ReplicaAddresses::formatAll);
 
