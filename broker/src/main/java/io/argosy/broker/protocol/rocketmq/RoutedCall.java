@@ -132,7 +132,7 @@ final class RoutedCall {
 
     void rejectOverloaded(ClientCallRouter router) {
         SendBacklogLimiter limiter = router.sendLimiter(context.identity().user());
-        call.rejectOverloaded(timeoutNanos -> limiter.rejects(timeoutNanos, router.nanoTime()), router::nanoTime);
+        call.rejectOverloaded(timeoutNanos -> limiter.rejects(timeoutNanos, router.nanoTime()));
     }
 
     void releaseSendPermit(ClientCallRouter router) {

@@ -1,9 +1,7 @@
 package io.argosy.server.rocketmq;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
@@ -153,7 +151,11 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Returns whether the request may have waited for an overloaded network thread for over half of its timeout. */
     public boolean isDelayedByBacklog() {
-        return backlogWaitNanos > Math.max(0, deadline.timeoutNanos() / 2);
+        return isTooLate(backlogWaitNanos, deadline.timeoutNanos());
+    }
+
+    private static boolean isTooLate(long waitNanos, long timeoutNanos) {
+        return waitNanos > Math.max(0, timeoutNanos / 2);
     }
 
     void setBacklogWaitNanos(long nanos) {
@@ -371,25 +373,12 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     public void sendResponse(ByteString response) {
+        boolean restoresLists = method == ClientRpcMethod.QUERY_ROUTE && KnownAddressLists.supports(headers);
+        Optional<KnownAddressLists> known = restoresLists ? connection.knownAddressLists() : Optional.empty();
         send(
-                method == ClientRpcMethod.QUERY_ROUTE && KnownAddressLists.supports(headers)
-                        ? withKnownAddressLists(response)
+                known.isPresent()
+                        ? known.get().restoreIn(response, deadline.nanoClock().getAsLong())
                         : response);
-    }
-
-    /** This works on the encoded route, because a name server may have got it from a broker. */
-    private ByteString withKnownAddressLists(ByteString encoded) {
-        QueryRouteResponse route;
-        try {
-            route = QueryRouteResponse.parseFrom(encoded);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("a server of the cluster has encoded an invalid route", e);
-        }
-        return connection
-                .knownAddressLists()
-                .map(known ->
-                        known.restoreIn(route, deadline.nanoClock().getAsLong()).toByteString())
-                .orElse(encoded);
     }
 
     private synchronized void send(ByteString response) {
@@ -423,11 +412,12 @@ public final class IncomingCall implements RequestSizeListener {
      *
      * @param tooManyInFlight tells whether the user's sends in flight leave no room for one with the given timeout
      */
-    public void rejectOverloaded(LongPredicate tooManyInFlight, LongSupplier nanoClock) {
+    public void rejectOverloaded(LongPredicate tooManyInFlight) {
         long timeoutNanos = Math.max(deadline.timeoutNanos(), EARLY_CHECK_TIMEOUT_NANOS_MIN);
         boolean grpc = connection.isGrpc();
+        LongSupplier nanoClock = deadline.nanoClock();
         connection.rejectSendsWhile(
-                () -> (grpc && NetworkThreadBacklog.ofCurrentThread().onHeaders(nanoClock) > timeoutNanos / 2)
+                () -> (grpc && isTooLate(NetworkThreadBacklog.ofCurrentThread().onHeaders(nanoClock), timeoutNanos))
                         || tooManyInFlight.test(timeoutNanos));
         connection.limits().loadShedding().countRejectedSend();
         reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);

@@ -51,7 +51,7 @@ final class LateRequestsTest {
                     handledCalls.incrementAndGet();
                     callsFromBacklog.addAndGet(call.isDelayedByBacklog() ? 1 : 0);
                     if (overloaded) {
-                        call.rejectOverloaded(timeoutNanos -> false, () -> clockNanos.addAndGet(nanosPerClockRead));
+                        call.rejectOverloaded(timeoutNanos -> false);
                     } else {
                         call.reject(Code.OK, "done");
                     }

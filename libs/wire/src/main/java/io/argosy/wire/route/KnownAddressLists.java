@@ -1,5 +1,7 @@
 package io.argosy.wire.route;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v2.Endpoints;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
@@ -33,8 +35,17 @@ public final class KnownAddressLists {
         return client.isRocketMqJava() && client.clientVersion().equals("5.2.0");
     }
 
-    /** Records the lists of a route for this client, and returns the route that the client should get. */
-    public synchronized QueryRouteResponse restoreIn(QueryRouteResponse route, long nowNanos) {
+    /**
+     * Records the lists of a route for this client, and returns the route that the client should get. Both are encoded,
+     * because a name server may have got the route from a broker.
+     */
+    public synchronized ByteString restoreIn(ByteString encoded, long nowNanos) {
+        QueryRouteResponse route;
+        try {
+            route = QueryRouteResponse.parseFrom(encoded);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a server of the cluster has encoded an invalid route", e);
+        }
         Map<String, Map<String, Endpoints>> listed = new HashMap<>();
         for (MessageQueue queue : route.getMessageQueuesList()) {
             String broker = queue.getBroker().getName();
@@ -45,7 +56,7 @@ public final class KnownAddressLists {
         Map<String, Endpoints> restored = new HashMap<>();
         listed.forEach((group, lists) -> restored.putAll(update(group, lists, nowNanos)));
         if (restored.isEmpty()) {
-            return route;
+            return encoded;
         }
         QueryRouteResponse.Builder changed = route.toBuilder();
         for (MessageQueue.Builder queue : changed.getMessageQueuesBuilderList()) {
@@ -57,7 +68,7 @@ public final class KnownAddressLists {
                 queue.setPermission(Permission.WRITE).getBrokerBuilder().setEndpoints(known);
             }
         }
-        return changed.build();
+        return changed.build().toByteString();
     }
 
     /** Returns the lists that replace the given ones, or none. */

@@ -2,6 +2,7 @@ package io.argosy.wire.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v2.Endpoints;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
@@ -74,7 +75,12 @@ final class KnownAddressListsTest {
     }
 
     private QueryRouteResponse send(QueryRouteResponse route, int second) {
-        return known.restoreIn(route, TimeUnit.SECONDS.toNanos(second));
+        try {
+            return QueryRouteResponse.parseFrom(
+                    known.restoreIn(route.toByteString(), TimeUnit.SECONDS.toNanos(second)));
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
     }
 
     private static Set<Endpoints> lists(List<MessageQueue> queues) {
