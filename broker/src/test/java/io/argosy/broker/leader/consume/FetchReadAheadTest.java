@@ -141,6 +141,17 @@ class FetchReadAheadTest {
         assertThat(readAhead()).isEmpty();
     }
 
+    /** These batches can belong to an open or aborted transaction. */
+    @Test
+    void readCommittedFetchGetsNoBatchesOfAReadUncommittedOne() {
+        broker.readsUncommitted = true;
+        readAheadAtOffset2();
+        broker.readsUncommitted = false;
+
+        assertThat(fetch(2)).isEqualTo("2c|2c");
+        assertThat(broker.usedCopyCount).isZero();
+    }
+
     @Test
     void trimmedBatchesAreNotServed() {
         readAheadAtOffset2();

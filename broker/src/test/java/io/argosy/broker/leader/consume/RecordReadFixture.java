@@ -72,6 +72,7 @@ final class RecordReadFixture {
     long nowMillis = 1000;
     int taskCount;
     boolean readsAhead;
+    boolean readsUncommitted;
     long spareMemoryBytes = Long.MAX_VALUE;
 
     /** The batches that were read ahead and not released. */
@@ -210,8 +211,8 @@ final class RecordReadFixture {
 
     FetchCall fetch(int bytesMin, int bytesMax, QueueRead... queues) {
         FetchCall call = new FetchCall();
-        call.stopWaiting =
-                session.fetch(CALLER, new RecordReader.Request(List.of(queues), bytesMin, bytesMax, WAIT), call, call);
+        var request = new RecordReader.Request(List.of(queues), bytesMin, bytesMax, WAIT, readsUncommitted);
+        call.stopWaiting = session.fetch(CALLER, request, call, call);
         runTasks();
         return call;
     }
