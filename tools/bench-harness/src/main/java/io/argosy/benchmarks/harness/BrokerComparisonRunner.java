@@ -405,7 +405,12 @@ final class BrokerComparisonRunner {
         candidates.add(new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.atLeast(10)));
         runInterleaved(row, candidates, (candidate, round) -> {
             warmUp(row, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
+            // These topics share a log. A run would wait while the messages of the others move to history files.
+            candidate.system.run(LoadWorkerRequest.deleteTopic(batched(ARGOSY)));
+            candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
             warmUpAndMeasureProducing(row, candidate, round, 8);
+            candidate.system.run(LoadWorkerRequest.deleteTopic(candidate.workload));
+            candidate.system.awaitIdle();
         });
     }
 

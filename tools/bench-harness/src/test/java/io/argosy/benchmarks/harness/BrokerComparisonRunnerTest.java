@@ -35,6 +35,7 @@ class BrokerComparisonRunnerTest {
     private final FakeSystem kafka = new FakeSystem();
     private final FakeSystem rocketmq = new FakeSystem();
     private final List<ComparisonResultLine> lines = new ArrayList<>();
+    private int topicCountMax;
 
     @Test
     void everyWorkloadRunsFiveRoundsOnBothSystems() throws Exception {
@@ -113,6 +114,13 @@ class BrokerComparisonRunnerTest {
         run(Part.LATENCY);
 
         assertThat(recordedSteps.lastIndexOf("PRODUCE")).isLessThan(recordedSteps.indexOf("FILL"));
+    }
+
+    @Test
+    void runsWithManyAndFewQueuesFindNoOtherTopic() throws Exception {
+        run(Part.QUEUES);
+
+        assertThat(topicCountMax).isOne();
     }
 
     @Test
@@ -284,6 +292,7 @@ class BrokerComparisonRunnerTest {
 
     private final class FakeSystem implements ComparedSystem {
         private final Set<Workload> warmedWorkloads = new HashSet<>();
+        private final Set<String> topics = new HashSet<>();
         private boolean failing;
         private int requests;
         private double cpuFactorPerRequest = 1;
@@ -309,6 +318,12 @@ class BrokerComparisonRunnerTest {
         public Map<String, Double> run(LoadWorkerRequest request) throws IOException {
             requests++;
             recordedSteps.add(request.action().name());
+            if (request.action() == LoadWorkerRequest.Action.DELETE_TOPIC) {
+                topics.remove(request.workload().topic());
+            } else {
+                topics.add(request.workload().topic());
+                topicCountMax = Math.max(topicCountMax, topics.size());
+            }
             if (failing) {
                 throw new IOException("the cluster did not start");
             }
