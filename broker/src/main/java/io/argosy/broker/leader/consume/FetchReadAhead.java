@@ -33,10 +33,11 @@ final class FetchReadAhead {
     /** The batches that start at a position, which their holder must release. */
     record Loaded(CopiedBatches copy, int sizeBytes, long endOffset) {}
 
-    private record Position(int topicId, int queueId, long offset) {
+    private record Position(int topicId, int queueId, long offset, boolean readsUncommitted) {
 
         static Position of(Selection selection) {
-            return new Position(selection.topicId(), selection.queueId(), selection.offset());
+            return new Position(
+                    selection.topicId(), selection.queueId(), selection.offset(), selection.readsUncommitted());
         }
     }
 

@@ -26,7 +26,14 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
      * @param maxOffset the end of the messages that may be read
      * @param beginsResponse whether the first batch is exempt from the byte limit
      */
-    record Selection(int topicId, int queueId, long offset, long maxOffset, int bytesMax, boolean beginsResponse) {
+    record Selection(
+            int topicId,
+            int queueId,
+            long offset,
+            long maxOffset,
+            boolean readsUncommitted,
+            int bytesMax,
+            boolean beginsResponse) {
 
         List<ConsecutiveMessageRange> locate(QueueIndex index) {
 

@@ -67,8 +67,8 @@ final class RecordFetch {
             this.nextOffset = request.offset();
         }
 
-        Selection selectNext(int bytesMax, boolean beginsResponse) {
-            return new Selection(topicId, id(), nextOffset, readableEnd, bytesMax, beginsResponse);
+        Selection selectNext(boolean readsUncommitted, int bytesMax, boolean beginsResponse) {
+            return new Selection(topicId, id(), nextOffset, readableEnd, readsUncommitted, bytesMax, beginsResponse);
         }
 
         int id() {
@@ -328,7 +328,7 @@ final class RecordFetch {
 
     private Next read(QueueState queue, int position) {
         int limit = Math.max(0, Math.min(queue.request.bytesMax(), bytesMax - bytes));
-        Selection selection = queue.selectNext(limit, bytes == 0);
+        Selection selection = queue.selectNext(request.readsUncommitted(), limit, bytes == 0);
         int readAheadBytes = readAheadSink.isPresent() ? session.readAhead.sizeBytesAt(selection) : 0;
         if (readAheadBytes > limit && readAheadBytes <= queue.request.bytesMax() && bytes > 0) {
             return Next.RESPONSE_FULL;
@@ -410,7 +410,8 @@ final class RecordFetch {
         for (int i = 0; i < queues.size(); i++) {
             QueueState queue = queues.get((firstPosition + visitedCount + i) % queues.size());
             if (queue.hasMessages() && queue.nextOffset < queue.readableEnd) {
-                expected.add(queue.selectNext(Math.min(bytesMax, queue.request.bytesMax()), false));
+                expected.add(queue.selectNext(
+                        request.readsUncommitted(), Math.min(bytesMax, queue.request.bytesMax()), false));
             }
         }
         session.readAhead.start(expected, bytesMax, readAheadSink.get());

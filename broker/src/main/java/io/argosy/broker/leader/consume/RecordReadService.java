@@ -108,17 +108,11 @@ public final class RecordReadService implements RecordReader {
         /** The first queue left out of the last response, if a limit of the broker ended it. The next fetch reads it first. */
         Optional<QueueName> nextQueue = Optional.empty();
 
-        private volatile boolean readAheadIsUncommitted;
-
         @Override
         public Runnable fetch(Caller caller, Request request, Sink sink, Completion<List<QueueResult>> completion) {
             RecordFetch fetch = new RecordFetch(RecordReadService.this, this, caller, request, sink, completion);
             currentFetch = Optional.of(fetch);
             completion.onCancel(fetch::wake);
-            if (request.readsUncommitted() != readAheadIsUncommitted) {
-                readAheadIsUncommitted = request.readsUncommitted();
-                readAhead.discard();
-            }
             readAhead.stop(fetch::wake);
             return fetch::stopWaiting;
         }
