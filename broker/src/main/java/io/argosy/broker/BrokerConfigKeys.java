@@ -19,7 +19,6 @@ import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ListenAddressKeys;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerConfigKeys;
-import io.argosy.wire.name.ReplicaIdRange;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.tls.ServerTlsConfig;
 import java.nio.file.Path;
@@ -44,7 +43,6 @@ final class BrokerConfigKeys {
     private static final long GIB = 1L << 30;
     private static final long TIB = 1L << 40;
 
-    private static final ConfigValueType<Integer> REPLICA_ID = ConfigValueType.integer(1, ReplicaIdRange.MAX);
     private static final ElectionTiming TIMING = ElectionTiming.DEFAULT;
     private static final RaftConfig.ReplicationLimits DEFAULT_REPLICATION_LIMITS = RaftConfig.ReplicationLimits.DEFAULT;
     private static final RaftConfig.StorageConfig DEFAULT_STORAGE_CONFIG = RaftConfig.StorageConfig.DEFAULT;
@@ -57,7 +55,7 @@ final class BrokerConfigKeys {
             "Name of the broker group. Clients see it as the broker name");
     static final ConfigKey<Optional<Integer>> REPLICA = ConfigKey.of(
             "replica",
-            ConfigValueType.optional(REPLICA_ID),
+            ConfigValueType.optional(ReplicaAddresses.ID),
             Optional.empty(),
             "ID of this replica in its broker group; required unless hosts is set. Never reuse an ID with another"
                     + " data directory");
@@ -69,7 +67,7 @@ final class BrokerConfigKeys {
                     + " unless hosts is set");
     static final ConfigKey<SortedMap<Integer, HostPort>> PEER_ADDRESS_OVERRIDES = ConfigKey.of(
             "peerAddressOverrides",
-            ConfigValueType.mapOf(REPLICA_ID, ConfigValueType.hostPort()),
+            ConfigValueType.mapOf(ReplicaAddresses.ID, ConfigValueType.hostPort()),
             Collections.unmodifiableSortedMap(new TreeMap<>()),
             "Addresses that this replica uses for its peers instead of those in replicas, for example"
                     + " behind a proxy or NAT");

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  */
 public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
 
-    private static final ConfigValueType<Integer> ID = ConfigValueType.integer(1, ReplicaIdRange.MAX);
+    static final ConfigValueType<Integer> ID = ConfigValueType.integer(1, ReplicaIdRange.MAX);
 
     /**
      * Parses {@code 1.client=host:port,1.peer=host:port,1.admin=host:port,2.client=...}, or the equivalent nested map
