@@ -181,6 +181,8 @@ final class BrokerComparisonRunner {
                                     ROCKETMQ_PROXY,
                                     SYSTEM_ARGOSY_BASELINE));
                 case QUEUES -> {
+                    // A new cluster, because the topics of earlier parts would share the log.
+                    stopAllExcept(ComparisonWorkload.MANY_QUEUES_ANY, List.of());
                     measureManyQueues(ComparisonWorkload.MANY_QUEUES_ANY, UnaryOperator.identity());
                     measureManyQueues(ComparisonWorkload.MANY_QUEUES, Workload::toEveryQueue);
                 }
@@ -406,7 +408,9 @@ final class BrokerComparisonRunner {
         runInterleaved(row, candidates, (candidate, round) -> {
             warmUp(row, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
             // These topics share a log. A run would wait while the messages of the others move to history files.
-            candidate.system.run(LoadWorkerRequest.deleteTopic(batched(ARGOSY)));
+            if (round == 0) {
+                candidate.system.run(LoadWorkerRequest.deleteTopic(batched(ARGOSY)));
+            }
             candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
             warmUpAndMeasureProducing(row, candidate, round, 8);
             candidate.system.run(LoadWorkerRequest.deleteTopic(candidate.workload));

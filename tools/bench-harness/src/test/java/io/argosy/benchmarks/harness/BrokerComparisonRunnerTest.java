@@ -118,7 +118,7 @@ class BrokerComparisonRunnerTest {
 
     @Test
     void runsWithManyAndFewQueuesFindNoOtherTopic() throws Exception {
-        run(Part.QUEUES);
+        run(Part.REMOTING, Part.QUEUES);
 
         assertThat(topicCountMax).isOne();
     }
@@ -322,7 +322,9 @@ class BrokerComparisonRunnerTest {
                 topics.remove(request.workload().topic());
             } else {
                 topics.add(request.workload().topic());
-                topicCountMax = Math.max(topicCountMax, topics.size());
+                if (List.of("many", "few").contains(request.workload().topic())) {
+                    topicCountMax = Math.max(topicCountMax, topics.size());
+                }
             }
             if (failing) {
                 throw new IOException("the cluster did not start");
@@ -356,6 +358,7 @@ class BrokerComparisonRunnerTest {
         @Override
         public void stop() {
             warmedWorkloads.clear();
+            topics.clear();
             recordedSteps.add("stop");
         }
     }
