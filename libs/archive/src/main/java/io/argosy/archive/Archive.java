@@ -111,7 +111,7 @@ public final class Archive {
 
     /**
      * Returns the timeline (log history) to restore by default, which is the one that is still open for writes. If none
-     * is open, returns the newest timeline from which no other has branched off.
+     * is open, returns the newest timeline that has no successor.
      *
      * @throws ArchiveException if several timelines are open for writes, because they are unrelated histories; or if a
      *     timeline is unreadable, because it may be the newest
@@ -138,14 +138,11 @@ public final class Archive {
                             .collect(Collectors.joining(", "))
                     + ". Choose one with restore.timeline.");
         }
-        Set<UUID> parents = all.stream()
-                .flatMap(timeline -> timeline.head().parent().stream())
-                .map(ForkPoint::timeline)
-                .collect(Collectors.toSet());
         return open.stream()
                 .findFirst()
                 .or(() -> all.stream()
-                        .filter(timeline -> !parents.contains(timeline.id()))
+                        .filter(timeline ->
+                                all.stream().noneMatch(other -> timeline.head().isSucceededBy(other.head())))
                         .reduce((older, newer) -> newer));
     }
 

@@ -10,6 +10,10 @@ import java.util.UUID;
 /** The log entries and checkpoints that a timeline contains as of its newest known journal record. Immutable. */
 public final class JournalHead {
 
+    private static final Comparator<JournalHead> ORDER_WITHIN_GROUP = Comparator.<JournalHead>comparingLong(
+                    head -> head.owner().recoveryEpoch())
+            .thenComparingLong(head -> head.lastPosition().index());
+
     private final UUID timeline;
     private final JournalRecord record;
     private final Catalog catalog;
@@ -58,6 +62,16 @@ public final class JournalHead {
 
     public Optional<Seal> seal() {
         return catalog.seal();
+    }
+
+    /** Returns whether the other timeline follows this one. Uses no creation times, because a clock may have been wrong. */
+    boolean isSucceededBy(JournalHead other) {
+        if (other.parent().map(ForkPoint::timeline).equals(Optional.of(timeline))) {
+            return true;
+        }
+        UUID otherGroup = other.owner().groupUuid();
+        return seal().map(Seal::successorGroupUuid).equals(Optional.of(otherGroup))
+                && (!otherGroup.equals(owner().groupUuid()) || ORDER_WITHIN_GROUP.compare(this, other) < 0);
     }
 
     /** Returns the index of the active {@link HandOverMark}. A take-over keeps the mark, and any other seal ends it. */

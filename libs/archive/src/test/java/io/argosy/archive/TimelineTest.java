@@ -15,12 +15,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TimelineTest {
@@ -232,6 +234,26 @@ class TimelineTest {
 
         assertThatThrownBy(sample.archive::currentTimeline)
                 .hasMessageContainingAll(SampleArchive.TIMELINE.toString(), SampleArchive.CHILD_TIMELINE.toString());
+    }
+
+    @ParameterizedTest
+    @EnumSource(Seal.Reason.class)
+    void currentTimelineIsTheSuccessorEvenIfItsClockWasBehind(Seal.Reason reason) throws IOException {
+        JournalHead first = sample.append(10).timeline().head();
+        UUID group = first.owner().groupUuid();
+        TimelineOwner successor = switch (reason) {
+            case RESET -> first.owner();
+            case RECOVERY -> new TimelineOwner(group, first.owner().recoveryEpoch() + 1);
+            case TAKE_OVER -> SampleArchive.CHILD_TIMELINE_OWNER;
+        };
+        var start = new LogPosition(reason == Seal.Reason.RESET ? 12 : 5, 1, 0, 0);
+        long earlierMillis = first.createdMillis() - 30_000;
+        sample.archive.seal(first.timeline(), new Seal(reason, successor.groupUuid(), earlierMillis));
+        sample.archive.openWriter(SampleArchive.CHILD_TIMELINE, successor, start, earlierMillis);
+        sample.archive.seal(
+                SampleArchive.CHILD_TIMELINE, new Seal(Seal.Reason.RESET, successor.groupUuid(), earlierMillis));
+
+        assertThat(sample.archive.currentTimeline().map(Timeline::id)).contains(SampleArchive.CHILD_TIMELINE);
     }
 
     @ParameterizedTest
