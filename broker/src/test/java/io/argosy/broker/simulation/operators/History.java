@@ -2,6 +2,7 @@ package io.argosy.broker.simulation.operators;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The messages that one broker group has acknowledged or was restored with, and whether it may acknowledge more. */
 final class History {
@@ -15,6 +16,9 @@ final class History {
 
     /** When the take-over of this broker group began, or 0 if it did not take over. */
     long takeOverMillis;
+
+    /** The broker group whose backup this one was restored from. */
+    Optional<History> restoredFrom = Optional.empty();
 
     boolean hasDetectedBackupSeal;
 

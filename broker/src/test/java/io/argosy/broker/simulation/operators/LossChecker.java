@@ -58,7 +58,9 @@ final class LossChecker {
     void check(PromotionReport printed, Promotion promotion, Primary promoted) {
         History replayed = store.writerOf(promotion.getTimeline());
         promoted.history.takeOverMillis = request.getTakeOver() ? startMillis : 0;
-        History original = hadTakenOverAtRestoreTime(replayed) ? replayed : expectedHistory.orElse(replayed);
+        promoted.history.restoredFrom = Optional.of(replayed);
+        History original =
+                findTakeOverAtRestoreTime(replayed).or(() -> expectedHistory).orElse(replayed);
         simulation.acknowledgedMessages.stream().filter(promoted::hasMessage).forEach(promoted.history.messages::add);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
@@ -78,12 +80,19 @@ final class LossChecker {
                 () -> "the restored log fills a disk, so retention deletes messages");
     }
 
-    /** A broker group is the primary from its take-over on, which is shortly before the store has its timeline. */
-    private boolean hadTakenOverAtRestoreTime(History replayed) {
+    /**
+     * A broker group is the primary from its take-over on, which is shortly before the store has its timeline. Later
+     * timelines inherit its entries of that period.
+     */
+    private Optional<History> findTakeOverAtRestoreTime(History candidate) {
+        if (candidate.takeOverMillis > restoreTimeMillis) {
+            return candidate.restoredFrom.flatMap(this::findTakeOverAtRestoreTime);
+        }
         return handOverMark.isEmpty()
-                && replayed.takeOverMillis > 0
-                && replayed.takeOverMillis <= restoreTimeMillis
-                && store.startedWritingAfter(replayed, restoreTimeMillis);
+                        && candidate.takeOverMillis > 0
+                        && store.startedWritingAfter(candidate, restoreTimeMillis)
+                ? Optional.of(candidate)
+                : Optional.empty();
     }
 
     private Optional<Outcome> lossReason(Message message, History original, PromotionReport printed) {

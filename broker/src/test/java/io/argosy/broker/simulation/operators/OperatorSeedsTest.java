@@ -98,6 +98,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void restoreToTheTimeOfATakeOverMayUseALaterTimeline() {
+        assertThat(runWithoutViolation(247_659_168).describe())
+                .containsSubsequence("promoted at entry 13", "promoted at entry 29", "promoted at entry 18");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
