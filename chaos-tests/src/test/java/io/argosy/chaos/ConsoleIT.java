@@ -489,7 +489,8 @@ class ConsoleIT {
 
         String topics = openPageWithStubbedResponse("topics", """
                 all: 2, from: 0, items: [36, 72].map(hours => ({ name: 't', retentionMillis: hours * 36e5, rate: 0,
-                  messages: 0, storedBytes: 0, unreadBytes: 0, protected: true, brokerGroups: [], past: [] }))
+                  messages: 0, storedBytes: 0, retainedBytes: 0, unreadBytes: 0, protected: true, brokerGroups: [],
+                  past: [] }))
                 """);
         assertThat(topics).contains("36h", "3d").doesNotContain("–");
     }
