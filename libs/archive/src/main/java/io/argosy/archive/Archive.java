@@ -313,7 +313,9 @@ public final class Archive {
         List<JournalHead> heads = timelines().stream().map(Timeline::head).toList();
         Set<UUID> needed = new HashSet<>();
         for (JournalHead head : heads) {
-            if (head.seal().map(seal -> seal.timeMillis() > cutoffMillis).orElse(true)) {
+            // The clock that dated the seal may have been behind the entries.
+            if (head.seal().map(seal -> seal.timeMillis() > cutoffMillis).orElse(true)
+                    || head.lastPosition().timeMillis() > cutoffMillis) {
                 head.sections().forEach(section -> needed.add(section.timeline()));
             }
         }

@@ -206,6 +206,21 @@ class JournalWriterTest {
     }
 
     @Test
+    void sealFromASlowClockDoesNotExpireNewerEntries() throws IOException {
+        sample.append(60).commitCheckpoint(5, 1);
+        sample.archive.seal(TIMELINE, new Seal(Seal.Reason.RESET, OWNER.groupUuid(), timeOf(0)));
+        sample.sealAndForkTimeline(10)
+                .append(80)
+                .commitCheckpoint(80, 72)
+                .append(90)
+                .commitCheckpoint(90, 85)
+                .expire(90);
+
+        assertThat(sample.archive.deleteExpiredTimelines(timeOf(59))).isZero();
+        assertThat(sample.archive.deleteExpiredTimelines(timeOf(60))).isPositive();
+    }
+
+    @Test
     void storeWithoutCreateOnlyWritesIsRejected() {
         InMemoryStore overwriting = store.withFaults((operation, key) -> {
             if (operation == InMemoryStore.Operation.CREATE) {
