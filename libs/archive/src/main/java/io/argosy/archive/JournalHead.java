@@ -10,10 +10,6 @@ import java.util.UUID;
 /** The log entries and checkpoints that a timeline contains as of its newest known journal record. Immutable. */
 public final class JournalHead {
 
-    private static final Comparator<JournalHead> ORDER_WITHIN_GROUP = Comparator.<JournalHead>comparingLong(
-                    head -> head.owner().recoveryEpoch())
-            .thenComparingLong(head -> head.lastPosition().index());
-
     private final UUID timeline;
     private final JournalRecord record;
     private final Catalog catalog;
@@ -64,14 +60,17 @@ public final class JournalHead {
         return catalog.seal();
     }
 
-    /** Returns whether the other timeline follows this one. Uses no creation times, because a clock may have been wrong. */
+    /** Returns whether the other timeline is known to follow this one. Uses no creation times, because a clock may have been wrong. */
     boolean isSucceededBy(JournalHead other) {
         if (other.parent().map(ForkPoint::timeline).equals(Optional.of(timeline))) {
             return true;
         }
         UUID otherGroup = other.owner().groupUuid();
+        // A broker group that was taken over begins no further timeline. Its log indexes give no order, because a reset
+        // can follow a return to older data.
+        boolean otherIsLast = other.seal().map(Seal::reason).equals(Optional.of(Seal.Reason.TAKE_OVER));
         return seal().map(Seal::successorGroupUuid).equals(Optional.of(otherGroup))
-                && (!otherGroup.equals(owner().groupUuid()) || ORDER_WITHIN_GROUP.compare(this, other) < 0);
+                && (otherIsLast || !otherGroup.equals(owner().groupUuid()));
     }
 
     /** Returns the index of the active {@link HandOverMark}. A take-over keeps the mark, and any other seal ends it. */

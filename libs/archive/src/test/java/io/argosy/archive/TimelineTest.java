@@ -239,21 +239,30 @@ class TimelineTest {
     @ParameterizedTest
     @EnumSource(Seal.Reason.class)
     void currentTimelineIsTheSuccessorEvenIfItsClockWasBehind(Seal.Reason reason) throws IOException {
-        JournalHead first = sample.append(10).timeline().head();
-        UUID group = first.owner().groupUuid();
-        TimelineOwner successor = switch (reason) {
-            case RESET -> first.owner();
-            case RECOVERY -> new TimelineOwner(group, first.owner().recoveryEpoch() + 1);
-            case TAKE_OVER -> SampleArchive.CHILD_TIMELINE_OWNER;
-        };
-        var start = new LogPosition(reason == Seal.Reason.RESET ? 12 : 5, 1, 0, 0);
-        long earlierMillis = first.createdMillis() - 30_000;
-        sample.archive.seal(first.timeline(), new Seal(reason, successor.groupUuid(), earlierMillis));
-        sample.archive.openWriter(SampleArchive.CHILD_TIMELINE, successor, start, earlierMillis);
-        sample.archive.seal(
-                SampleArchive.CHILD_TIMELINE, new Seal(Seal.Reason.RESET, successor.groupUuid(), earlierMillis));
+        TimelineOwner successor =
+                reason == Seal.Reason.TAKE_OVER ? SampleArchive.CHILD_TIMELINE_OWNER : SampleArchive.OWNER;
+
+        continueInSealedTimeline(reason, successor, -30_000, new Seal(Seal.Reason.TAKE_OVER, new UUID(2, 3), 0));
 
         assertThat(sample.archive.currentTimeline().map(Timeline::id)).contains(SampleArchive.CHILD_TIMELINE);
+    }
+
+    @Test
+    void currentTimelineCanEndAtALowerIndexThanTheOneBeforeAReset() throws IOException {
+        var secondReset = new Seal(Seal.Reason.RESET, SampleArchive.OWNER.groupUuid(), 0);
+
+        continueInSealedTimeline(Seal.Reason.RESET, SampleArchive.OWNER, 30_000, secondReset);
+
+        assertThat(sample.archive.currentTimeline().map(Timeline::id)).contains(SampleArchive.CHILD_TIMELINE);
+    }
+
+    /** Adds a shorter timeline that has no parent. */
+    private void continueInSealedTimeline(Seal.Reason reason, TimelineOwner successor, long laterMillis, Seal end)
+            throws IOException {
+        long nowMillis = sample.append(10).timeline().head().createdMillis() + laterMillis;
+        sample.archive.seal(SampleArchive.TIMELINE, new Seal(reason, successor.groupUuid(), nowMillis));
+        sample.archive.openWriter(SampleArchive.CHILD_TIMELINE, successor, new LogPosition(5, 1, 0, 0), nowMillis);
+        sample.archive.seal(SampleArchive.CHILD_TIMELINE, end);
     }
 
     @ParameterizedTest
