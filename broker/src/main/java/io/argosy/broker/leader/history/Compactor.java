@@ -34,7 +34,7 @@ public final class Compactor {
 
     private static final Duration SMALL_SECTION_WAIT = Duration.ofHours(1);
 
-    /** A busy topic is due again at once. It pauses at least this long, and as long as its last pass took. */
+    /** A busy topic is due again at once. It pauses this long, and, while it has space, as long as its last pass took. */
     private static final Duration PAUSE_MIN = Duration.ofSeconds(5);
 
     /** Also bounds the effect of a clock that jumps. */
@@ -42,17 +42,23 @@ public final class Compactor {
 
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
-    /** From this usage on, a lower dirty ratio applies. A topic whose sends are rejected would never reach its own. */
+    /** From this usage on, and near its limit, a topic has a lower dirty ratio. With its sends rejected, it would never reach its own. */
     private static final double CROWDED_USAGE = 0.4;
 
     private static final double CROWDED_DIRTY_RATIO = 0.1;
 
     public record Dependencies(ReplicatedState state, HistoryJob job, JobSteps steps, InstantSource clock) {}
 
+    /** @param isNearLimit whether the topic may soon reject sends unless a pass shrinks it */
+    public record TopicSize(long retainedBytes, boolean isNearLimit) {}
+
+    /** @param earlyEndMillis the end for a topic that is near its limit */
+    private record Pause(long earlyEndMillis, long endMillis) {}
+
     private final Dependencies dependencies;
     private final ReplicatedState state;
     private final QueueIndex queues;
-    private final Map<Integer, Long> pauseEndsByTopicId = new HashMap<>();
+    private final Map<Integer, Pause> pausesByTopicId = new HashMap<>();
     private @Nullable CompactionPass pass;
     private int lastTopicId;
 
@@ -74,23 +80,23 @@ public final class Compactor {
     /**
      * Runs the next step, and returns whether there was one.
      *
-     * @param retainedBytes the size of each topic that may be compacted now, by ID
+     * @param sizes the size of each topic that may be compacted now, by ID
      * @param isCurrent tests whether this replica still leads in the same term
      */
     public CompletableFuture<Boolean> runStep(
-            NavigableMap<Integer, Long> retainedBytes,
+            NavigableMap<Integer, TopicSize> sizes,
             long appliedIndex,
             double usedRatio,
             long jobBytes,
             BooleanSupplier isCurrent) {
-        if (pass != null && !(pass.isCurrent() && isUnchanged(pass.topic(), retainedBytes))) {
+        if (pass != null && !(pass.isCurrent() && isUnchanged(pass.topic(), sizes))) {
             pass = null;
         }
         return dependencies
                 .steps
                 .runAfter(0, () -> {
                     if (pass == null) {
-                        pass = nextPass(retainedBytes, appliedIndex, usedRatio, jobBytes, isCurrent);
+                        pass = nextPass(sizes, appliedIndex, usedRatio, jobBytes, isCurrent);
                     }
                     CompactionPass current = pass;
                     return current == null
@@ -98,7 +104,7 @@ public final class Compactor {
                             : current.runStep(jobBytes).thenApply(done -> {
                                 if (current.isFinished()) {
                                     pass = null;
-                                    pause(Math.max(PAUSE_MIN.toMillis(), current.elapsedMillis()));
+                                    pause(PAUSE_MIN, current.elapsedMillis());
                                 }
                                 return true;
                             });
@@ -106,11 +112,13 @@ public final class Compactor {
                 .exceptionally(this::onFailure);
     }
 
-    private void pause(long millis) {
-        pauseEndsByTopicId.put(lastTopicId, dependencies.clock.millis() + Math.min(millis, PAUSE_MAX.toMillis()));
+    private void pause(Duration min, long wantedMillis) {
+        long nowMillis = dependencies.clock.millis();
+        long millis = Math.max(min.toMillis(), Math.min(wantedMillis, PAUSE_MAX.toMillis()));
+        pausesByTopicId.put(lastTopicId, new Pause(nowMillis + min.toMillis(), nowMillis + millis));
     }
 
-    private boolean isUnchanged(TopicView topic, Map<Integer, Long> compactable) {
+    private boolean isUnchanged(TopicView topic, Map<Integer, TopicSize> compactable) {
         return compactable.containsKey(topic.topicId())
                 && state.topics()
                         .topic(topic.topicId())
@@ -125,35 +133,38 @@ public final class Compactor {
         if (cause instanceof JobSteps.InterruptedJobException || cause instanceof StoreClosedException) {
             throw new CompletionException(cause);
         }
-        pause(RETRY_DELAY.toMillis());
+        pause(RETRY_DELAY, 0);
         String topic = state.topics().topic(lastTopicId).map(TopicView::name).orElse("");
         log.warn("cannot compact a topic, retrying in a minute topic={}", topic, cause);
         return false;
     }
 
     private @Nullable CompactionPass nextPass(
-            NavigableMap<Integer, Long> retainedBytes,
+            NavigableMap<Integer, TopicSize> sizes,
             long appliedIndex,
             double usedRatio,
             long jobBytes,
             BooleanSupplier isCurrent) {
         long nowMillis = dependencies.clock.millis();
-        pauseEndsByTopicId
+        pausesByTopicId
                 .values()
-                .removeIf(millis -> millis <= nowMillis || millis > nowMillis + PAUSE_MAX.toMillis());
-        List<Map.Entry<Integer, Long>> inTurn =
-                new ArrayList<>(retainedBytes.tailMap(lastTopicId, false).entrySet());
-        inTurn.addAll(retainedBytes.headMap(lastTopicId, true).entrySet());
-        for (Map.Entry<Integer, Long> next : inTurn) {
+                .removeIf(pause -> pause.endMillis <= nowMillis || pause.endMillis > nowMillis + PAUSE_MAX.toMillis());
+        List<Map.Entry<Integer, TopicSize>> inTurn =
+                new ArrayList<>(sizes.tailMap(lastTopicId, false).entrySet());
+        inTurn.addAll(sizes.headMap(lastTopicId, true).entrySet());
+        for (Map.Entry<Integer, TopicSize> next : inTurn) {
             lastTopicId = next.getKey();
             TopicView topic = state.topics().topic(lastTopicId).orElse(null);
-            if (topic == null || pauseEndsByTopicId.containsKey(lastTopicId)) {
+            TopicSize size = next.getValue();
+            Pause pause = pausesByTopicId.get(lastTopicId);
+            if (topic == null || (pause != null && !(size.isNearLimit && pause.earlyEndMillis <= nowMillis))) {
                 continue;
             }
             CompactionProgress progress = state.history().manifest().compactionOf(lastTopicId);
             long dirtyBytes = dirtyBytes(queues, topic);
-            long cleanBytes = progress.cleanIndex() == 0 ? 0 : Math.max(0, next.getValue() - dirtyBytes);
-            var rule = new DueRule(topic.compaction(), progress, cleanBytes, usedRatio, nowMillis);
+            long cleanBytes = progress.cleanIndex() == 0 ? 0 : Math.max(0, size.retainedBytes - dirtyBytes);
+            boolean isCrowded = usedRatio >= CROWDED_USAGE || size.isNearLimit;
+            var rule = new DueRule(topic.compaction(), progress, cleanBytes, isCrowded, nowMillis);
             // The first test needs no search. Messages from before feature level 16 have no size.
             long earliestMillis =
                     progress.finishedMillis() - topic.compaction().minLag().toMillis();
@@ -169,13 +180,11 @@ public final class Compactor {
     }
 
     private record DueRule(
-            CompactionPolicy policy, CompactionProgress progress, long cleanBytes, double usedRatio, long nowMillis) {
+            CompactionPolicy policy, CompactionProgress progress, long cleanBytes, boolean isCrowded, long nowMillis) {
 
         boolean isDue(long dirtyBytes, long oldestMillis) {
             long ageMillis = oldestMillis == Long.MAX_VALUE ? -1 : Math.max(0, nowMillis - oldestMillis);
-            double ratio = usedRatio < CROWDED_USAGE
-                    ? policy.dirtyRatio()
-                    : Math.min(policy.dirtyRatio(), CROWDED_DIRTY_RATIO);
+            double ratio = isCrowded ? Math.min(policy.dirtyRatio(), CROWDED_DIRTY_RATIO) : policy.dirtyRatio();
             boolean isDirty = ageMillis >= 0
                     && dirtyBytes >= ratio * (dirtyBytes + cleanBytes)
                     && (dirtyBytes >= SECTION_BYTES_MIN || ageMillis >= SMALL_SECTION_WAIT.toMillis());

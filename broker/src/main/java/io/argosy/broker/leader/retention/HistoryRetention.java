@@ -234,16 +234,19 @@ final class HistoryRetention implements RetentionCheck.Handler {
                                         Math.round(100 * check.usedRatio()))));
     }
 
-    /** Returns the retained bytes by topic ID. */
-    private NavigableMap<Integer, Long> compactableTopics(RetentionCheck check, SpacePolicy policy) {
-        NavigableMap<Integer, Long> topics = new TreeMap<>();
+    /** Returns the sizes by topic ID. */
+    private NavigableMap<Integer, Compactor.TopicSize> compactableTopics(RetentionCheck check, SpacePolicy policy) {
+        NavigableMap<Integer, Compactor.TopicSize> topics = new TreeMap<>();
         for (TopicBacklog backlog : policy.backlogs()) {
             TopicView topic = backlog.topic();
             if (topic.compactsAt(check.nowMillis())
                     && !topic.isDeleted()
                     && backlog.oldestMessage().isPresent()
                     && state.savedMessages().bytesOf(topic.topicId()) == 0) {
-                topics.put(topic.topicId(), backlog.retainedBytes());
+                boolean isNearLimit = policy.sendLimitOf(backlog)
+                        .filter(limit -> limit.usedBytes() >= limit.freeBytes())
+                        .isPresent();
+                topics.put(topic.topicId(), new Compactor.TopicSize(backlog.retainedBytes(), isNearLimit));
             }
         }
         return topics;

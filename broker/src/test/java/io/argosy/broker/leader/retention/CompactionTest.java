@@ -305,6 +305,49 @@ class CompactionTest extends HistoryFixture {
     }
 
     @Test
+    void longPauseEndsWhenTheTopicFillsHalfOfItsShare() {
+        createTopic(1);
+        send("a=1", "a=2");
+        for (int i = 0;
+                i < 20 && leader.state.history().manifest().compactionOf(TOPIC).cleanIndex() == 0;
+                i++) {
+            leader.nowMillis.addAndGet(Duration.ofMinutes(3).toMillis());
+            leader.machine.flush();
+            retention.check();
+        }
+        send("a=3");
+        settle();
+        assertThat(records()).as("during the pause").hasSize(2);
+
+        for (int i = 0; i < 7; i++) {
+            send("a=" + "v".repeat(LIMIT_BYTES / 20));
+        }
+        settle();
+
+        assertThat(records()).hasSize(1);
+    }
+
+    @Test
+    void lowerDirtyRatioAppliesOnceTheTopicFillsHalfOfItsShare() {
+        createTopic(Long.MAX_VALUE);
+        String value = "=" + "v".repeat(LIMIT_BYTES / 25);
+        for (int key = 0; key < 6; key++) {
+            send(key + value);
+        }
+        settleAfter(HOUR);
+        moveAndTrimWholeLog(leader);
+        send(0 + value);
+        settleAfter(HOUR);
+        assertThat(records().size()).isEqualTo(7);
+
+        send(1 + value);
+        settleAfter(HOUR);
+
+        assertThat(usedBytes()).isLessThan(LIMIT_BYTES * 2 / 5);
+        assertThat(records().size()).isEqualTo(6);
+    }
+
+    @Test
     void gapsStayReadableAfterCompactionIsTurnedOff() {
         createTopic(1);
         send("a=1", "a=2");
