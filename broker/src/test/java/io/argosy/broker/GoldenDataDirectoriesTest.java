@@ -82,12 +82,15 @@ final class GoldenDataDirectoriesTest {
         LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
         LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
-        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2026-12-31T21:00:00Z");
+        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2027-01-01T02:00:00Z");
 
         private final String name;
         private final FlushMode flush;
 
-        /** The replicas' time when they are reopened. It must be later than the end of every lease in their data. */
+        /**
+         * The replicas' time when they are reopened. It must be later than the end of every lease in their data, and, for
+         * {@link GoldenApplications}, between an hour and a day after the last entry.
+         */
         private final Instant reopenedAt;
 
         GoldenVersion(String name, FlushMode flush) {
@@ -124,6 +127,8 @@ final class GoldenDataDirectoriesTest {
                 assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-" + id));
                 assertThat(persistedState(replica.dumpState()))
                         .isEqualTo(persistedState(readExpectedLines("view-" + id)));
+                assertThat(Instant.ofEpochMilli(replica.replicated().machine().entryTimeMillis()))
+                        .isBefore(written.reopenedAt);
                 assertThat(replica.hasSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
                 if (id == 2 && written.flush == FlushMode.FSYNC) {
                     assertThat(GoldenWriter.stateRowsAfterReplaying(replica.entries()))
