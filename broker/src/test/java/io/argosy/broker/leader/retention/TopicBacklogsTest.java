@@ -425,6 +425,10 @@ class TopicBacklogsTest {
                     .isEqualTo(storedTopicLogBytesRows(store));
         }
 
+        // The sum is only accurate to a section of 64 KiB, and the last trim may have left less than that.
+        for (int i = 0; i < 2000; i++) {
+            applyRandomEntry(random, 1 + random.nextInt(topics));
+        }
         apply(new TrimLog(now, log.size() - 1500));
         long logBytes = log.stream()
                 .skip(state.queues().trimIndex())
