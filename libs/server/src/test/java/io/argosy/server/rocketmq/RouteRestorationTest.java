@@ -1,5 +1,6 @@
 package io.argosy.server.rocketmq;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -34,7 +35,7 @@ final class RouteRestorationTest {
         Server server = TestListeners.startMessaging(
                 ClientLimits.of(8 << 20, 8 << 20, 100),
                 call -> {
-                    call.sendResponse(route.get().toByteString());
+                    call.sendResponse(requireNonNull(route.get()).toByteString());
                     call.complete();
                 },
                 (call, headers) -> new ServerCall.Listener<ByteString>() {},
