@@ -335,8 +335,7 @@ final class BackupReplayer implements Closeable {
                 || !containsRange(
                         timeline.head(), openStore().lastIndex(), plan.end().index())) {
             // The promotion checks do not run during a replay, but a rejection must still report the seal.
-            if (BackupView.isSealedBy(
-                    timeline.head(), file.membership().orElseThrow().groupUuid())) {
+            if (timeline.head().isSealedBy(file.membership().orElseThrow().groupUuid())) {
                 file.update(record -> record.setFenced(true));
             }
             if (!mayInstall) {

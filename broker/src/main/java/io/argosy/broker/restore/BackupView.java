@@ -51,19 +51,13 @@ record BackupView(
         Optional<Timeline> newest = archive.currentTimeline();
         if (newest.isEmpty()
                 || newest.get().head().seal().isEmpty()
-                || isSealedBy(newest.get().head(), self)) {
+                || newest.get().head().isSealedBy(self)) {
             return newest;
         }
         return archive.timelines().stream()
-                .filter(timeline -> isSealedBy(timeline.head(), self))
+                .filter(timeline -> timeline.head().isSealedBy(self))
                 .findFirst()
                 .or(() -> newest);
-    }
-
-    static boolean isSealedBy(JournalHead head, UUID groupUuid) {
-        return head.seal()
-                .filter(seal -> seal.successorGroupUuid().equals(groupUuid))
-                .isPresent();
     }
 
     boolean restoresCurrentTimeline() {
@@ -77,7 +71,7 @@ record BackupView(
      */
     Optional<ReplaceClusterSettings> userSettingsAfter(long index, UUID self) throws IOException {
         JournalHead head = restoredTimeline.head();
-        if (ambiguousTimelineReason.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
+        if (ambiguousTimelineReason.isPresent() && head.seal().isPresent() && !head.isSealedBy(self)) {
             throw new ArchiveException(ambiguousTimelineReason.get());
         }
         // The users that a timeline inherits enter its log with the second entry after the fork.

@@ -196,7 +196,7 @@ record Promoter(
             JournalHead head = request.getExpectedMark().isEmpty()
                     ? archive.seal(timeline, seal)
                     : archive.sealIfHandOverActive(HandOverMark.parse(request.getExpectedMark()), seal);
-            file.update(record -> record.setFenced(BackupView.isSealedBy(head, self)));
+            file.update(record -> record.setFenced(head.isSealedBy(self)));
         } catch (IOException e) {
             throw new IOException(
                     BackupReplayer.describeFailure(e)

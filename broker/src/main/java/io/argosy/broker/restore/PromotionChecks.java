@@ -141,8 +141,7 @@ final class PromotionChecks {
     }
 
     private boolean isFenced() {
-        return backup.filter(
-                        view -> BackupView.isSealedBy(view.currentTimeline().head(), membership.groupUuid()))
+        return backup.filter(view -> view.currentTimeline().head().isSealedBy(membership.groupUuid()))
                 .isPresent();
     }
 

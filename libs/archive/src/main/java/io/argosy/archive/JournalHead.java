@@ -60,6 +60,15 @@ public final class JournalHead {
         return catalog.seal();
     }
 
+    public boolean isTakenOver() {
+        return seal().filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER).isPresent();
+    }
+
+    public boolean isSealedBy(UUID groupUuid) {
+        return seal().filter(seal -> seal.successorGroupUuid().equals(groupUuid))
+                .isPresent();
+    }
+
     /** Returns whether the other timeline is known to follow this one. Uses no creation times, because a clock may have been wrong. */
     boolean isSucceededBy(JournalHead other) {
         if (other.parent().map(ForkPoint::timeline).equals(Optional.of(timeline))) {
@@ -68,9 +77,7 @@ public final class JournalHead {
         UUID otherGroup = other.owner().groupUuid();
         // A broker group that was taken over begins no further timeline. Its log indexes give no order, because a reset
         // can follow a return to older data.
-        boolean otherIsLast = other.seal().map(Seal::reason).equals(Optional.of(Seal.Reason.TAKE_OVER));
-        return seal().map(Seal::successorGroupUuid).equals(Optional.of(otherGroup))
-                && (otherIsLast || !otherGroup.equals(owner().groupUuid()));
+        return isSealedBy(otherGroup) && (other.isTakenOver() || !otherGroup.equals(owner().groupUuid()));
     }
 
     /** Returns the index of the active {@link HandOverMark}. A take-over keeps the mark, and any other seal ends it. */

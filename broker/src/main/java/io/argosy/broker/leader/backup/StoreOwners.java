@@ -4,7 +4,6 @@ import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.MissingKeyException;
-import io.argosy.archive.Seal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,12 +39,6 @@ record StoreOwners(
         return owners;
     }
 
-    static boolean isTakenOver(JournalHead head) {
-        return head.seal()
-                .filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER)
-                .isPresent();
-    }
-
     /**
      * Throws if the store belongs to another cluster, so that this broker group must not start a timeline in it. A
      * damaged timeline is no obstacle, because a restored broker group needs a backup in spite of it.
@@ -57,7 +50,7 @@ record StoreOwners(
                 .map(head -> "it holds the backup of another cluster's broker group with the same name (timeline "
                         + head.timeline() + ").")
                 .or(() -> ownTimelines.stream()
-                        .filter(StoreOwners::isTakenOver)
+                        .filter(JournalHead::isTakenOver)
                         .findFirst()
                         .map(head ->
                                 "another cluster has taken over this broker group's timeline " + head.timeline() + "."))

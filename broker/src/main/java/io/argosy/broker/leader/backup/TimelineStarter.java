@@ -88,7 +88,7 @@ final class TimelineStarter {
     /** Runs on the I/O executor. */
     private boolean detectTakeOver() {
         try {
-            return readStoreOwners().ownTimelines().stream().anyMatch(StoreOwners::isTakenOver);
+            return readStoreOwners().ownTimelines().stream().anyMatch(JournalHead::isTakenOver);
         } catch (IOException e) {
             // This is no error, because an operator who has disabled the backup may also have removed the store.
             log.debug("cannot look for a take-over of the disabled backup reason={}", e.toString());
@@ -120,7 +120,8 @@ final class TimelineStarter {
         for (JournalHead head : earlier) {
             // A timeline accepts one seal only. Either this seal makes a simultaneous take-over fail, or the take-over
             // came first and fences this broker group.
-            if (StoreOwners.isTakenOver(head.seal().isPresent() ? head : archive.seal(head.timeline(), seal))) {
+            JournalHead sealed = head.seal().isPresent() ? head : archive.seal(head.timeline(), seal);
+            if (sealed.isTakenOver()) {
                 return onTakenOver;
             }
         }
