@@ -53,7 +53,12 @@ public final class Compactor {
     public record TopicSize(long retainedBytes, boolean isNearLimit) {}
 
     /** @param earlyEndMillis the end for a topic that is near its limit */
-    private record Pause(long earlyEndMillis, long endMillis) {}
+    private record Pause(long earlyEndMillis, long endMillis) {
+
+        boolean isActive(TopicSize size, long nowMillis) {
+            return nowMillis < (size.isNearLimit ? earlyEndMillis : endMillis);
+        }
+    }
 
     private final Dependencies dependencies;
     private final ReplicatedState state;
@@ -157,7 +162,7 @@ public final class Compactor {
             TopicView topic = state.topics().topic(lastTopicId).orElse(null);
             TopicSize size = next.getValue();
             Pause pause = pausesByTopicId.get(lastTopicId);
-            if (topic == null || (pause != null && !(size.isNearLimit && pause.earlyEndMillis <= nowMillis))) {
+            if (topic == null || (pause != null && pause.isActive(size, nowMillis))) {
                 continue;
             }
             CompactionProgress progress = state.history().manifest().compactionOf(lastTopicId);
