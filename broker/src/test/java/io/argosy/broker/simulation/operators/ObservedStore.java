@@ -57,7 +57,8 @@ final class ObservedStore {
     }
 
     boolean startedWritingAfter(History writer, long millis) {
-        return !writersByStartMillis.headMap(millis, true).containsValue(writer);
+        return writersByTimeline.containsValue(writer)
+                && !writersByStartMillis.headMap(millis, true).containsValue(writer);
     }
 
     /** Returns the highest log index of the broker group that a journal record has listed. */
