@@ -112,6 +112,7 @@ public final class ConsumeService implements AutoCloseable {
     private final EventLoop loop;
     private final LeaderSubscriptions term;
     private final DeadLetterMover mover;
+    private final ExpiredMessageMover expiredMover;
     private final ConsumerMetadataReplicator records;
     private final ConsumeContext shared;
     private final GroupCoordinator kafka;
@@ -133,8 +134,9 @@ public final class ConsumeService implements AutoCloseable {
         this.loop = loop;
         ReplicatedState state = collaborators.state;
         LeaseContext leases = leaseContext(dependencies, config, queueMessages, loop);
-        term = new LeaderSubscriptions(leases, this::onAttemptsExhausted);
+        term = new LeaderSubscriptions(leases, this::onAttemptsExhausted, this::onExpired, this::onStoppedServing);
         mover = new DeadLetterMover(leases, term, dependencies.dlqRetention, collaborators.deadLetterGate);
+        expiredMover = new ExpiredMessageMover(mover);
         maintenance = new LeaseMaintenance(leases, term);
         records = new ConsumerMetadataReplicator(
                 state.consumers(),
@@ -203,8 +205,6 @@ public final class ConsumeService implements AutoCloseable {
     }
 
     private void subscribeToEvents(LeaseContext leases) {
-        term.setExpiredListener(new ExpiredMessageMover(mover)::add);
-        term.setStoppedServingListener(() -> pulls.waiters().wakeTopics(any -> true));
         LeadershipView leadership = leases.leadership();
         leases.replicator().onCommitUncertain(() -> term.discardAndReloadState(leadership.view()));
         loop.onIterationEnd(() -> {
@@ -290,6 +290,14 @@ public final class ConsumeService implements AutoCloseable {
             ActiveSubscription subscription, GroupQueueKey queue, long offset, Lease lease, String reason) {
         mover.add(new DeadLetterMover.MoveRequest(
                 subscription, queue, offset, lease, reason, DeadLetterMover.MoveMode.TO_DLQ_WITH_RETRY, problem -> {}));
+    }
+
+    private void onExpired(ActiveSubscription subscription, int queueId) {
+        expiredMover.add(subscription, queueId);
+    }
+
+    private void onStoppedServing() {
+        pulls.waiters().wakeTopics(any -> true);
     }
 
     private void dropDeletedTopics() {

@@ -268,8 +268,8 @@ public final class LeaderSubscriptions {
 
     private long nonceCounter;
     private final List<DeferredRequest> deferredRequests = new ArrayList<>();
-    private ObjIntConsumer<ActiveSubscription> onExpiredReserved = (active, queueId) -> {};
-    private Runnable onStoppedServing = () -> {};
+    private final ObjIntConsumer<ActiveSubscription> onExpiredReserved;
+    private final Runnable onStoppedServing;
     private final ConsumerCrashTracker consumerCrashTracker;
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
@@ -283,7 +283,17 @@ public final class LeaderSubscriptions {
 
     private Optional<CompletableFuture<Void>> leadershipConfirmation = Optional.empty();
 
-    public LeaderSubscriptions(LeaseContext context, AttemptsExhaustedListener exhaustedListener) {
+    /**
+     * @param onExpiredReserved dead-letters the expired messages of a subscription's queue
+     * @param onStoppedServing runs after this replica has stopped serving consumers and discarded their state
+     */
+    public LeaderSubscriptions(
+            LeaseContext context,
+            AttemptsExhaustedListener exhaustedListener,
+            ObjIntConsumer<ActiveSubscription> onExpiredReserved,
+            Runnable onStoppedServing) {
+        this.onExpiredReserved = onExpiredReserved;
+        this.onStoppedServing = onStoppedServing;
         this.context = context;
         this.loop = context.loop();
         this.clock = context.clock();
@@ -292,16 +302,6 @@ public final class LeaderSubscriptions {
         this.deliverySettings = context.deliverySettings();
         this.exhaustedListener = exhaustedListener;
         this.consumerCrashTracker = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
-    }
-
-    /** Sets the listener that runs after this replica has stopped serving consumers and discarded their state. */
-    public void setStoppedServingListener(Runnable listener) {
-        onStoppedServing = listener;
-    }
-
-    /** Sets the listener that dead-letters the expired messages of a subscription's queue. */
-    public void setExpiredListener(ObjIntConsumer<ActiveSubscription> listener) {
-        onExpiredReserved = listener;
     }
 
     public void onLeadershipChanged(LeadershipView.View view) {
