@@ -148,6 +148,11 @@ enum PartitionAssignor {
         /** The most recent index is first, so that a partition that moves anyway is given away before an older one. */
         private final Map<Integer, Deque<Integer>> indexesByTopic = new HashMap<>();
 
+        /** The topic with most partitions is first. A topic must be absent while its indexes change. */
+        private final NavigableSet<Integer> topicsByCount = new TreeSet<>(
+                Comparator.<Integer>comparingInt(topic -> -indexesOf(topic).size())
+                        .thenComparingInt(topic -> topic));
+
         private final BitSet topics = new BitSet();
         private int size;
 
@@ -157,24 +162,31 @@ enum PartitionAssignor {
         }
 
         void add(int topic, int index) {
-            indexesByTopic.computeIfAbsent(topic, absent -> new ArrayDeque<>()).push(index);
+            topicsByCount.remove(topic);
+            indexesOf(topic).push(index);
+            topicsByCount.add(topic);
             topics.set(topic);
             size++;
         }
 
         /** Gives from the topic of which this share has most, so that each topic stays spread over the members. */
         void giveTo(Share receiver) {
-            var largest = indexesByTopic.entrySet().stream()
-                    .filter(entry -> receiver.member.topics.get(entry.getKey()))
-                    .max(Comparator.comparingInt(entry -> entry.getValue().size()))
+            int topic = topicsByCount.stream()
+                    .filter(receiver.member.topics::get)
+                    .findFirst()
                     .orElseThrow();
-            int topic = largest.getKey();
-            receiver.add(topic, largest.getValue().pop());
+            topicsByCount.remove(topic);
+            receiver.add(topic, indexesOf(topic).pop());
             size--;
-            if (largest.getValue().isEmpty()) {
-                indexesByTopic.remove(topic);
+            if (indexesOf(topic).isEmpty()) {
                 topics.clear(topic);
+            } else {
+                topicsByCount.add(topic);
             }
+        }
+
+        private Deque<Integer> indexesOf(int topic) {
+            return indexesByTopic.computeIfAbsent(topic, absent -> new ArrayDeque<>());
         }
 
         Set<Partition> toPartitions(List<TopicSize> all) {

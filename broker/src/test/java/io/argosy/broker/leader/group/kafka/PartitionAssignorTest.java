@@ -1,11 +1,13 @@
 package io.argosy.broker.leader.group.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.argosy.broker.leader.group.kafka.PartitionAssignor.Subscriber;
 import io.argosy.broker.leader.group.kafka.PartitionAssignor.TopicSize;
 import io.argosy.broker.state.group.MemberState.Partition;
 import io.argosy.broker.state.group.MemberState.Topic;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -47,6 +49,20 @@ class PartitionAssignorTest {
         for (int i = 0; i < 20; i++) {
             assertThat(after.get(i)).isSubsetOf(before.get(i)).hasSizeGreaterThan(8);
         }
+    }
+
+    @Test
+    void uniformDividesTenThousandTopicsQuicklyAndSpreadsEach() {
+        List<TopicSize> topics = topics(IntStream.range(0, 10_000).map(i -> 8).toArray());
+        var before = PartitionAssignor.UNIFORM.assign(topics, subscribers(1, topics.size(), List.of()));
+
+        var after = assertTimeout(
+                Duration.ofSeconds(10),
+                () -> PartitionAssignor.UNIFORM.assign(topics, subscribers(2, topics.size(), before)));
+
+        assertThat(Partition.byTopic(after.get(1)).values())
+                .hasSameSizeAs(topics)
+                .allMatch(indexes -> indexes.size() == 4);
     }
 
     @Test
