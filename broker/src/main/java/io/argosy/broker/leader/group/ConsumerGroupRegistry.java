@@ -213,7 +213,6 @@ public final class ConsumerGroupRegistry {
         private boolean awaitsReconnection(int topicId) {
             return reconnectingGroups.contains(group)
                     && progress.loop().nanoTime() - reconnectDeadlineNanos < 0
-                    && otherClients().isEmpty()
                     && groupTable.hasPosition(group, topicId);
         }
 

@@ -15,6 +15,7 @@ import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
 import java.time.Duration;
 import java.util.List;
@@ -125,6 +126,11 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         ofOtherTopic.protocols = List.of(protocol("range", "other"));
         stabilize(ofOtherTopic);
         ofOtherTopic.leave();
+        clients.onActivity("early", ClientKind.PUSH_CONSUMER, "g");
+        clients.onSubscriptions("early", List.of(new TopicSubscription("other", false, "*")));
+        assertThat(kafka.join().outcome)
+                .as("after a consumer of another topic has reconnected")
+                .isEqualTo(ErrorCode.HA_NOT_AVAILABLE);
 
         if (reconnects) {
             clients.onActivity("push", ClientKind.PUSH_CONSUMER, "g");
@@ -132,6 +138,8 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
             loop.advance(ClientRegistry.NEW_LEADER_GRACE);
         }
         assertThat(kafka.join().outcome).isEqualTo(reconnects ? GroupError.Reason.INCOMPATIBLE_PROTOCOL : OK);
+        loop.advance(ClientRegistry.EXPIRY);
+        clients.expire();
     }
 
     @ParameterizedTest
