@@ -214,9 +214,9 @@ finish() {
 run_ordinary_tests() {
   print_status "testing"
   suite server-tests servers &
-  niceness=1 suite embedded-tests embedded &
-  niceness=2 suite unit-tests unit &
-  { create_class_archive; niceness=2 suite process-tests processes; } &
+  niceness=2 suite embedded-tests embedded &
+  niceness=3 suite unit-tests unit &
+  { create_class_archive; niceness=4 suite process-tests processes; } &
   await unit-tests server-tests embedded-tests process-tests
   report report || failed+=" report"
 }
