@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Requests that the coordinator of Kafka consumer groups sends to the broker group that hosts their topics.
@@ -53,7 +54,14 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
             ForwardedCaller caller,
             String group,
             Map<QueueName, CommittedOffset> queues,
-            GroupGeneration members) {}
+            GroupGeneration members) {
+
+        /** Returns a result in which each queue has the error. */
+        public Result failedWith(BrokerError error) {
+            return Result.of(
+                    Map.of(), queues.keySet().stream().collect(Collectors.toMap(queue -> queue, queue -> error)));
+        }
+    }
 
     /** The client whose permissions and quotas apply. The user is empty for an anonymous client. */
     public record ForwardedCaller(String user, String clientId, String address) implements Caller {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The members of a Kafka consumer group, as a new leader needs them to continue without a rebalance. The components are
@@ -59,7 +60,14 @@ public record GroupGeneration(
             int sessionTimeoutMillis,
             int rebalanceTimeoutMillis,
             List<Protocol> protocols,
-            List<String> topics) {}
+            List<String> topics) {
+
+        public Profile withTopics(Predicate<String> isKept) {
+            List<String> kept = topics.stream().filter(isKept).toList();
+            return new Profile(
+                    user, clientName, address, sessionTimeoutMillis, rebalanceTimeoutMillis, protocols, kept);
+        }
+    }
 
     public boolean isAssignedByBroker() {
         return assignorId.equals(BROKER_ASSIGNOR);
@@ -68,6 +76,11 @@ public record GroupGeneration(
     /** Returns a generation of the classic protocol without members. */
     public GroupGeneration emptied() {
         return new GroupGeneration(number, Phase.STABLE, protocolType, "", "", List.of());
+    }
+
+    /** Returns what another broker group keeps of this generation. */
+    public GroupGeneration copyWith(List<Member> listed) {
+        return new GroupGeneration(number, phase, protocolType, "", "", listed);
     }
 
     void writeTo(CodedOutputStream out) throws IOException {

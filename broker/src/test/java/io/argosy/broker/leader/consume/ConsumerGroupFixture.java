@@ -47,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 
@@ -74,6 +75,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
 
+    Executor workers = loop;
     WriteGate deadLetterGate = Optional::empty;
     final ManualTimers timers = new ManualTimers();
 
@@ -113,7 +115,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         leader.groupTable,
                         this,
                         "127.0.0.1",
-                        loop,
+                        task -> workers.execute(task),
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
                         feature -> switch (feature) {

@@ -20,9 +20,11 @@ import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.MemberState.Partition;
 import io.argosy.wire.route.HistoryTerms;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -213,6 +215,24 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         assertThat(heavy.get(9).heartbeat()).isEqualTo(GROUP_FULL);
         settle(a);
         assertThat(a.partitions()).hasSize(2);
+    }
+
+    @Test
+    void matchingStopsWhenTheLastMemberHasLeft() {
+        for (int i = 0; i < 200; i++) {
+            createTopic("z".repeat(120) + i, 1);
+        }
+        Queue<Runnable> waiting = new ArrayDeque<>();
+        workers = waiting::add;
+        assertThat(a.subscribe("x{990}y{990}").heartbeat()).isEqualTo(OK);
+        assertThat(a.send(-1).outcome).isEqualTo(OK);
+
+        int tasks = 0;
+        for (; !waiting.isEmpty(); tasks++) {
+            waiting.remove().run();
+        }
+
+        assertThat(tasks).isBetween(1, 5);
     }
 
     @Test

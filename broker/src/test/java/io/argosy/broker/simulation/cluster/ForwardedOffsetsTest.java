@@ -23,6 +23,7 @@ import io.argosy.server.session.ClientKind;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -178,8 +179,7 @@ final class ForwardedOffsetsTest {
 
     @Test
     void consumersOfAnotherProtocolAtTheHostKeepTheirTopic() {
-        added.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
-        added.clients.onSubscriptions("push", List.of(new TopicSubscription("remote", false, "*")));
+        startPushConsumerAtHost();
 
         assertThatThrownBy(() -> world.await(remote.start())).hasMessageContaining("RocketMQ or Argosy consumers");
         assertThatThrownBy(() -> world.await(remote.commit(1, "")))
@@ -233,8 +233,7 @@ final class ForwardedOffsetsTest {
 
     @Test
     void memberThatJoinedWhileTheHostWasUnreachableLeavesTheTopicToAnEarlierConsumer() {
-        added.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
-        added.clients.onSubscriptions("push", List.of(new TopicSubscription("remote", false, "*")));
+        startPushConsumerAtHost();
         world.isolated.add("a");
         assertThatThrownBy(() -> world.await(remote.start()))
                 .as("only the lookup fails")
@@ -249,6 +248,75 @@ final class ForwardedOffsetsTest {
                 .isInstanceOfSatisfying(
                         GroupError.class,
                         error -> assertThat(error.reason()).isEqualTo(GroupError.Reason.INCOMPATIBLE_PROTOCOL));
+    }
+
+    @Test
+    void memberOfTheConsumerProtocolThatJoinedDuringAnOutageIsRemovedAndKeepsItsOtherTopicsUntilThen() {
+        createAtHost(List.of("second"));
+        startPushConsumerAtHost();
+        world.isolated.add("a");
+        remote.namedTopics = List.of("remote", "second");
+        world.await(remote.heartbeat(false));
+        world.isolated.clear();
+        world.run(8000);
+        world.await(remote.heartbeat(false));
+
+        assertThat(added.service.groups().verdict(ConsumerKind.LEASE, "remote", "second"))
+                .isEqualTo(Verdict.REJECT);
+        assertThat(added.verdictForPushConsumer("remote")).isEqualTo(Verdict.ADMIT);
+        assertThatThrownBy(() -> world.await(remote.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
+        assertThatThrownBy(() -> world.await(remote.heartbeat(false)))
+                .hasMessageContaining("RocketMQ or Argosy consumers");
+    }
+
+    @Test
+    void patternDoesNotTakeATopicOfOtherConsumersWhileItsHostIsUnreachable() {
+        createAtHost(List.of("remote-free"));
+        startPushConsumerAtHost();
+        for (int beat = 0; beat < 8; beat++) {
+            world.await(remote.heartbeat(true));
+            if (beat == 2) {
+                world.isolated.add("a");
+            } else if (beat == 5) {
+                world.isolated.clear();
+            }
+            world.run(3000);
+        }
+
+        assertThat(world.await(remote.heartbeat(true)).assignment().orElseThrow())
+                .map(partition -> partition.topic().name())
+                .containsExactly("remote-free");
+    }
+
+    @Test
+    void hostLearnsAllMembersAlthoughTheirSubscriptionsExceedABatch() {
+        List<String> topics =
+                IntStream.range(0, 100).mapToObj(i -> "t".repeat(110) + i).toList();
+        createAtHost(topics);
+        List<String> names = IntStream.range(0, 25).mapToObj(i -> "m" + i).toList();
+        for (String name : names) {
+            var member = new SimulatedConsumer("remote", first);
+            member.name = name;
+            member.namedTopics = topics;
+            world.await(member.heartbeat(false));
+        }
+        world.run(1000);
+
+        assertThat(names).allMatch(name -> added.coordinator.hasReconcilingMember(CALLER, name));
+        assertThat(topics)
+                .allMatch(
+                        topic -> added.service.groups().verdict(ConsumerKind.LEASE, "remote", topic) == Verdict.REJECT);
+    }
+
+    private void createAtHost(List<String> topics) {
+        topics.forEach(added::create);
+        world.await(added.metadata.prepareTopics(CALLER, topics::stream, added.loop));
+        world.run(3000);
+    }
+
+    private void startPushConsumerAtHost() {
+        added.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
+        added.clients.onSubscriptions("push", List.of(new TopicSubscription("remote", false, "*")));
     }
 
     @Test

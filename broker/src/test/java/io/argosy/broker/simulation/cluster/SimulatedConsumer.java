@@ -36,12 +36,18 @@ final class SimulatedConsumer {
     final String topic;
     final QueueName queue;
     SimulatedLeader coordinator;
+
+    /** The member ID, client ID and named topics with the consumer protocol. */
+    String name = "member";
+
+    List<String> namedTopics;
     private Membership membership;
 
     SimulatedConsumer(String topic, SimulatedLeader coordinator) {
         this.topic = topic;
         this.queue = new QueueName(topic, 0);
         this.coordinator = coordinator;
+        this.namedTopics = List.of(topic);
         this.membership = new Membership(topic, new MemberName("", "instance"), -1);
     }
 
@@ -72,15 +78,15 @@ final class SimulatedConsumer {
 
     /** Sends a heartbeat of the consumer protocol that subscribes by name or by pattern. It reports no partitions. */
     CompletableFuture<ReconcileResult> heartbeat(boolean byPattern) {
-        var member = new MemberName("member", "");
+        var member = new MemberName(name, "");
         var reply = new Reply<ReconcileResult>();
         coordinator.coordinator.reconcile(
                 CALLER,
                 new ReconcileRequest(
                         new Membership(topic, member, Math.max(0, membership.generation())),
-                        "c",
+                        name,
                         Optional.of(30_000),
-                        Optional.of(byPattern ? List.of() : List.of(topic)),
+                        Optional.of(byPattern ? List.of() : namedTopics),
                         Optional.of(byPattern ? topic + ".*" : ""),
                         Optional.empty(),
                         Optional.empty(),

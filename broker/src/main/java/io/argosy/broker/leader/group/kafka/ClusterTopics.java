@@ -1,10 +1,8 @@
 package io.argosy.broker.leader.group.kafka;
 
-import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ClusterView;
-import io.argosy.broker.leader.group.ConsumerGroupRegistry;
 import io.argosy.broker.leader.leases.LeaseContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -13,9 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Gives the {@link TargetPlanner} of one consumer group the topics of all broker groups.
@@ -26,7 +24,7 @@ record ClusterTopics(
         String group,
         LeaseContext context,
         GroupOffsets offsets,
-        ConsumerGroupRegistry registry,
+        LocalOffsetService local,
         Supplier<Optional<OffsetForwarder>> forwarder) {
 
     /** @param fresh whether the other broker groups must have reported after this call */
@@ -38,12 +36,17 @@ record ClusterTopics(
                 .orElseGet(() -> CompletableFuture.completedFuture(offsets.clusterView()));
     }
 
-    SubscriptionResolver resolver() {
+    /** @param isAbandoned makes the resolver stop at its next task, without completing its futures */
+    SubscriptionResolver resolver(BooleanSupplier isAbandoned) {
         return new SubscriptionResolver(
                 context.topics(),
                 offsets.access().authorizer(),
                 offsets.cluster().get().flatMap(BrokerGroupCluster::ownUuid),
-                context.workers());
+                task -> context.workers().execute(() -> {
+                    if (!isAbandoned.getAsBoolean()) {
+                        task.run();
+                    }
+                }));
     }
 
     /**
@@ -55,7 +58,7 @@ record ClusterTopics(
         List<CompletableFuture<?>> checks = new ArrayList<>();
         subscriberByTopic.forEach((topic, caller) -> forwarder
                 .get()
-                .ifPresent(hosts -> checks.add(hosts.checkAdmission(caller, group, List.of(topic))
+                .ifPresent(hosts -> checks.add(hosts.checkPatternMatch(caller, group, topic)
                         .thenAccept(error ->
                                 error.ifPresent(cause -> rejected.put(topic, String.valueOf(cause.getMessage())))))));
         var unused = CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
@@ -65,20 +68,10 @@ record ClusterTopics(
                             subscriberByTopic.forEach((topic, caller) -> topicsByCaller
                                     .computeIfAbsent(caller, absent -> new ArrayList<>())
                                     .add(topic));
-                            topicsByCaller.forEach((caller, topics) -> rejected.putAll(admitHere(caller, topics)));
+                            topicsByCaller.forEach((caller, topics) ->
+                                    rejected.putAll(local.admitTopicsWherePossible(caller, group, topics)));
                             listener.accept(rejected);
                         },
                         context.loop()::execute);
-    }
-
-    /** A user who may no longer use the consumer group gets none of the topics. */
-    private Map<String, String> admitHere(Caller caller, List<String> topics) {
-        try {
-            offsets.access().authorizeValidGroup(caller, group);
-        } catch (BrokerError error) {
-            return topics.stream()
-                    .collect(Collectors.toMap(topic -> topic, topic -> String.valueOf(error.getMessage())));
-        }
-        return registry.admitKafkaWherePossible(caller, group, topics);
     }
 }

@@ -301,9 +301,17 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                                     name,
                                     offsets,
                                     (own, part) -> local.commit(caller, name, memberId, own, part),
+                                    () -> requireRejoin(membership),
                                     completion),
                             () -> local.commit(caller, name, memberId, offsets, completion));
         });
+    }
+
+    /** A host is asked about named topics only at a join. A classic member joins again by itself after a rejected commit. */
+    private void requireRejoin(Membership membership) {
+        if (groups.get(membership.group()) instanceof ReconcilingGroup group) {
+            group.removeIfPresent(membership.member().memberId());
+        }
     }
 
     /**
@@ -470,7 +478,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     private ReconcilingGroup newReconcilingGroup(String name, GroupGeneration stored) {
-        var topics = new ClusterTopics(name, context, groupOffsets, registry, this::forwarder);
+        var topics = new ClusterTopics(name, context, groupOffsets, local, this::forwarder);
         return new ReconcilingGroup(name, stored, progress.loop(), memory(), new GroupEnvironment(name), topics);
     }
 
@@ -479,7 +487,11 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     private void discardIfIdle(String name) {
-        groups.computeIfPresent(name, (same, group) -> group.isIdle() ? null : group);
+        KafkaGroup<?> group = groups.get(name);
+        if (group != null && group.isIdle()) {
+            groups.remove(name);
+            group.close();
+        }
     }
 
     /** Loads or discards the members if the leadership has changed. Event loop only. */

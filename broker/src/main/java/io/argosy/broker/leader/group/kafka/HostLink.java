@@ -187,9 +187,10 @@ final class HostLink {
                 }));
     }
 
-    /** An unavailable host must not stop rebalances, because members may also read the topics of other hosts. */
+    /** An unavailable host must not reject a join, because members may also read the topics of other hosts. */
     private Result unanswered(Operation operation) {
-        return operation.kind() == Kind.ADMIT ? Result.EMPTY : Result.rejected(unavailable());
+        BrokerError error = unavailable();
+        return operation.kind() == Kind.ADMIT ? operation.failedWith(error) : Result.rejected(error);
     }
 
     private List<Pending> takeBatch() {

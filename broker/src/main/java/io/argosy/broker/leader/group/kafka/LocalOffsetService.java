@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Executes the parts of Kafka consumers' requests that concern this broker group's topics, whichever broker group
@@ -37,6 +38,17 @@ record LocalOffsetService(
     void admitTopics(Caller caller, String group, Collection<String> topics) {
         groupOffsets.access().authorizeValidGroup(caller, group);
         registry.admit(caller, ConsumerKind.KAFKA, group, topics);
+    }
+
+    /** Returns why the caller may not read the other topics. A user who may no longer use the consumer group gets none. */
+    Map<String, String> admitTopicsWherePossible(Caller caller, String group, Collection<String> topics) {
+        try {
+            groupOffsets.access().authorizeValidGroup(caller, group);
+        } catch (BrokerError error) {
+            return topics.stream()
+                    .collect(Collectors.toMap(topic -> topic, topic -> String.valueOf(error.getMessage())));
+        }
+        return registry.admitKafkaWherePossible(caller, group, topics);
     }
 
     void commit(

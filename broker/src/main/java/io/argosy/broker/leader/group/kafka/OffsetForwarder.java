@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.group.kafka;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
@@ -37,7 +38,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -66,30 +66,48 @@ final class OffsetForwarder {
      * must ask, because the host may have been unreachable when the members first subscribed.
      */
     CompletableFuture<Optional<RuntimeException>> checkAdmission(Caller caller, String group, List<String> topics) {
-        Division division = new Division(
-                Kind.ADMIT,
-                cluster.view(),
-                caller,
-                group,
-                withoutOffsets(topics.stream().map(topic -> new QueueName(topic, 0))));
-        return division.forward()
-                .thenApply(result -> result.conflict()
-                        .<RuntimeException>map(conflict -> new GroupError(Reason.INCOMPATIBLE_PROTOCOL, conflict))
-                        .or(() -> result.rejection().filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)));
+        return askHosts(caller, group, topics).thenApply(OffsetForwarder::admissionError);
     }
 
-    /** @param local commits the offsets of this broker group. If it throws, nothing is forwarded */
+    /** Like {@link #checkAdmission}, but also returns an error if the host is unavailable, because it is not asked again. */
+    CompletableFuture<Optional<RuntimeException>> checkPatternMatch(Caller caller, String group, String topic) {
+        return askHosts(caller, group, List.of(topic))
+                .thenApply(result -> admissionError(result)
+                        .or(() -> result.errors().values().stream()
+                                .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)
+                                .findFirst()));
+    }
+
+    private CompletableFuture<Result> askHosts(Caller caller, String group, List<String> topics) {
+        var queues = withoutOffsets(topics.stream().map(topic -> new QueueName(topic, 0)));
+        return new Division(Kind.ADMIT, cluster.view(), caller, group, queues).forward();
+    }
+
+    private static Optional<RuntimeException> admissionError(Result result) {
+        return result.conflict()
+                .<RuntimeException>map(conflict -> new GroupError(Reason.INCOMPATIBLE_PROTOCOL, conflict))
+                .or(() -> result.rejection().filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE));
+    }
+
+    /**
+     * @param local commits the offsets of this broker group. If it throws, nothing is forwarded
+     * @param onConflict runs on the event loop if a host has consumers of another protocol
+     */
     void commit(
             Caller caller,
             String group,
             Map<QueueName, CommittedOffset> offsets,
             BiConsumer<Map<QueueName, CommittedOffset>, Completion<Map<QueueName, BrokerError>>> local,
+            Runnable onConflict,
             GroupCompletion<Map<QueueName, BrokerError>> completion) {
         Division division = new Division(Kind.COMMIT, cluster.view(), caller, group, offsets);
         var own = ResultCompletion.ofCommit();
         local.accept(division.local, own);
         division.parts.add(own.result());
-        complete(division.forward(), completion, Result::errors);
+        CompletableFuture<Result> combined = division.forward();
+        var unused = combined.thenAccept(result ->
+                result.conflict().ifPresent(conflict -> progress.loop().execute(onConflict)));
+        complete(combined, completion, Result::errors);
     }
 
     /** @param view must be fresh, because a client resets its position if it is told that there is no offset */
@@ -191,11 +209,10 @@ final class OffsetForwarder {
                         .syncMembers(termOf(peer), groups, group -> membersAt(view, peer, group)));
     }
 
-    /** Returns the members that subscribe to the peer's topics, as far as they fit in a batch. */
+    /** Returns the members that subscribe to the peer's topics. */
     private GroupGeneration membersAt(ClusterView view, Peer peer, String group) {
         GroupGeneration stored = progress.context().groupTable().generation(group);
         List<Member> members = new ArrayList<>();
-        long bytes = 0;
         for (Member member : stored.members()) {
             Profile profile = member.profile();
             List<String> topics = profile.topics().stream()
@@ -208,12 +225,31 @@ final class OffsetForwarder {
                     "",
                     new Profile(profile.user(), clientName, profile.address(), 0, 0, List.of(), topics),
                     member.assignment());
-            if (!topics.isEmpty() && bytes + HostLink.bytesOf(copy) <= HostLink.BATCH_BYTES_MAX) {
-                bytes += HostLink.bytesOf(copy);
+            if (!topics.isEmpty()) {
                 members.add(copy);
             }
         }
-        return new GroupGeneration(stored.number(), stored.phase(), stored.protocolType(), "", "", members);
+        return stored.copyWith(fitInBatch(members));
+    }
+
+    /** Of too many members, the host gets no assignments and each topic only once, which suffices to protect them. */
+    private static List<Member> fitInBatch(List<Member> members) {
+        if (members.stream().mapToLong(HostLink::bytesOf).sum() <= HostLink.BATCH_BYTES_MAX) {
+            return members;
+        }
+        List<Member> fitting = new ArrayList<>();
+        Set<String> listed = new HashSet<>();
+        long bytes = 0;
+        for (Member member : members) {
+            Profile profile = member.profile().withTopics(topic -> !listed.contains(topic));
+            Member copy = new Member(member.id(), "", profile, ByteString.EMPTY);
+            if (bytes + HostLink.bytesOf(copy) <= HostLink.BATCH_BYTES_MAX) {
+                bytes += HostLink.bytesOf(copy);
+                listed.addAll(profile.topics());
+                fitting.add(copy);
+            }
+        }
+        return fitting;
     }
 
     private HostLink link(UUID host) {
@@ -288,16 +324,15 @@ final class OffsetForwarder {
 
         /** A temporary fault of a host is an error of its queues only, so that clients keep their coordinator. */
         private void send(UUID host, Map<QueueName, CommittedOffset> queues) {
+            var operation = new Operation(kind, caller, group, queues, GroupGeneration.NONE);
             parts.add(link(host)
-                    .send(new Operation(kind, caller, group, queues, GroupGeneration.NONE))
+                    .send(operation)
                     .thenApply(result -> result.rejection()
                             .filter(error -> kind != Kind.ADMIT)
                             .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE
                                     || error.code() == ErrorCode.TOO_MANY_REQUESTS)
                             .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
-                            .map(error -> Result.of(
-                                    Map.of(),
-                                    queues.keySet().stream().collect(Collectors.toMap(queue -> queue, queue -> error))))
+                            .map(operation::failedWith)
                             .orElse(result)));
         }
 

@@ -6,7 +6,6 @@ import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
-import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
@@ -15,6 +14,7 @@ import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.wire.access.AccessPermission.Action;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -105,16 +105,28 @@ final class OffsetHost {
         return CompletableFuture.completedFuture(Result.EMPTY);
     }
 
+    /** Stores the members with their admitted topics. Then throws if there are others, so that the coordinator repeats them. */
     private void setMembers(String group, GroupGeneration generation) {
-        Set<String> topics = new HashSet<>();
+        Map<String, Set<String>> checkedByUser = new HashMap<>();
+        Set<String> admitted = new HashSet<>();
+        Optional<String> conflict = Optional.empty();
         for (Member member : generation.members()) {
-            var caller = new ForwardedCaller(
-                    member.profile().user(), member.id(), member.profile().address());
-            local.admitTopics(
-                    caller,
-                    group,
-                    member.profile().topics().stream().filter(topics::add).toList());
+            Set<String> checked = checkedByUser.computeIfAbsent(member.profile().user(), user -> new HashSet<>());
+            List<String> topics =
+                    member.profile().topics().stream().filter(checked::add).toList();
+            Map<String, String> rejected =
+                    local.admitTopicsWherePossible(SubscriptionResolver.callerOf(member), group, topics);
+            topics.stream().filter(topic -> !rejected.containsKey(topic)).forEach(admitted::add);
+            conflict = conflict.or(() -> rejected.values().stream().findFirst());
         }
-        members.setHosted(group, generation);
+        List<Member> kept = generation.members().stream()
+                .filter(member -> !admitted.isEmpty())
+                .map(member -> new Member(
+                        member.id(), "", member.profile().withTopics(admitted::contains), member.assignment()))
+                .toList();
+        members.setHosted(group, generation.copyWith(kept));
+        if (conflict.isPresent()) {
+            throw new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, conflict.get());
+        }
     }
 }

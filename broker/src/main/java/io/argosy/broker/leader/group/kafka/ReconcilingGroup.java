@@ -456,6 +456,10 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
                 completion, tryEach(leaving, claimed -> remove(requireLeavingMember(claimed), false)));
     }
 
+    void removeIfPresent(String memberId) {
+        Optional.ofNullable(members.get(memberId)).ifPresent(session -> remove(session, false));
+    }
+
     private void requireSpace(List<SizedMember> added, List<ReconcilingSession> replaced) {
         Map<String, Long> growthByUser = new HashMap<>();
         long total = dataBytes;

@@ -52,7 +52,7 @@ final class TargetPlanner {
     private long memberChanges = 1;
     private long plannedChanges;
     private boolean running;
-    private boolean closed;
+    private volatile boolean closed;
     private long startedNanos;
     private long refreshNanos;
     private Set<String> reportedConflicts = Set.of();
@@ -97,7 +97,7 @@ final class TargetPlanner {
                 .toList();
         PartitionAssignor assignor = group.assignor();
         Inputs unchanged = settled;
-        var computed = topics.resolver()
+        var computed = topics.resolver(() -> closed)
                 .resolve(view, members, conflicts, matches)
                 .thenApply(selection -> {
                     List<BitSet> selected = selection.subscribers().stream()
