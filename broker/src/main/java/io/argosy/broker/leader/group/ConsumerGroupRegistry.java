@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,8 +70,8 @@ public final class ConsumerGroupRegistry {
 
     private final AtomicLong admissionCounter = new AtomicLong();
 
-    // The consumer groups that may have had RocketMQ or Argosy consumers at the election. Event loop only.
-    private Set<String> reconnectingGroups = Set.of();
+    // The IDs of the topics that may have had RocketMQ or Argosy consumers at the election. Event loop only.
+    private final Map<String, IntPredicate> reconnectingTopicsByGroup = new HashMap<>();
     private long reconnectDeadlineNanos;
 
     public ConsumerGroupRegistry(
@@ -211,7 +211,7 @@ public final class ConsumerGroupRegistry {
         }
 
         private boolean awaitsReconnection(int topicId) {
-            return reconnectingGroups.contains(group)
+            return reconnectingTopicsByGroup.getOrDefault(group, any -> false).test(topicId)
                     && progress.loop().nanoTime() - reconnectDeadlineNanos < 0
                     && groupTable.hasPosition(group, topicId);
         }
@@ -226,11 +226,15 @@ public final class ConsumerGroupRegistry {
 
     /** Starts waiting for the previous leader's consumers. Event loop only. */
     public void onElected() {
-        reconnectingGroups = groupTable.groups().stream()
-                .filter(group -> !groupTable.topicIdsReadWithLeases(group).isEmpty()
-                        || reconnectTimeLeft(group).isPresent())
-                .filter(group -> !consumeModes.isKafka(group))
-                .collect(Collectors.toSet());
+        reconnectingTopicsByGroup.clear();
+        for (String group : groupTable.groups()) {
+            Set<Integer> leased = Set.copyOf(groupTable.topicIdsReadWithLeases(group));
+            // The topics of pull and remoting consumers are not recorded.
+            boolean hadPulls = reconnectTimeLeft(group).isPresent();
+            if ((hadPulls || !leased.isEmpty()) && !consumeModes.isKafka(group)) {
+                reconnectingTopicsByGroup.put(group, topicId -> hadPulls || leased.contains(topicId));
+            }
+        }
         reconnectDeadlineNanos = progress.loop().nanoTime() + ClientRegistry.NEW_LEADER_GRACE.toNanos();
     }
 

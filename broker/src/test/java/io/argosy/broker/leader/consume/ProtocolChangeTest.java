@@ -117,7 +117,12 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void newLeaderReservesATopicUntilItsConsumersHaveHadTimeToReconnect(boolean reconnects) {
+        leader.commit(new CreateTopic(1, "kafka-only", 1, Duration.ofDays(3)));
+        var ofKafka = Map.of(new QueueName("kafka-only", 0), new CommittedOffset(0, ""));
+        assertThat(kafka.commit(ofKafka).outcome).isEqualTo(OK);
         acknowledge(receive(false).messages().get(0));
+        clients.onActivity("before", ClientKind.PUSH_CONSUMER, "g");
+        consumeService.groups().replicateConsumeModes();
         failOver();
 
         assertThat(kafka.join().outcome).isEqualTo(ErrorCode.HA_NOT_AVAILABLE);
@@ -131,6 +136,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         assertThat(kafka.join().outcome)
                 .as("after a consumer of another topic has reconnected")
                 .isEqualTo(ErrorCode.HA_NOT_AVAILABLE);
+        assertThat(kafka.commit(ofKafka).outcome).isEqualTo(OK);
 
         if (reconnects) {
             clients.onActivity("push", ClientKind.PUSH_CONSUMER, "g");

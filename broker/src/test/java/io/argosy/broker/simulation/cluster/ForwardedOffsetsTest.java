@@ -270,6 +270,33 @@ final class ForwardedOffsetsTest {
     }
 
     @Test
+    void topicOfARemovedMemberIsNotPassedOnUntilItsHostAdmitsIt() {
+        startPushConsumerAtHost();
+        world.isolated.add("a");
+        var other = new SimulatedConsumer("remote", first);
+        other.name = "other";
+        for (SimulatedConsumer member : List.of(remote, remote, other, remote)) {
+            world.await(member.heartbeat(false));
+            world.run(3000);
+        }
+        world.isolated.clear();
+        world.run(8000);
+
+        assertThatThrownBy(() -> world.await(remote.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
+        assertThat(partitionsAfterRefreshes(other)).isEmpty();
+        added.clients.onTermination("push");
+        assertThat(partitionsAfterRefreshes(other)).hasSize(1);
+    }
+
+    private Set<MemberState.Partition> partitionsAfterRefreshes(SimulatedConsumer member) {
+        for (int beat = 0; beat < 3; beat++) {
+            world.await(member.heartbeat(false));
+            world.run(3000);
+        }
+        return world.await(member.heartbeat(false)).assignment().orElseThrow();
+    }
+
+    @Test
     void patternDoesNotTakeATopicOfOtherConsumersWhileItsHostIsUnreachable() {
         createAtHost(List.of("remote-free"));
         startPushConsumerAtHost();
@@ -293,7 +320,7 @@ final class ForwardedOffsetsTest {
         List<String> topics =
                 IntStream.range(0, 100).mapToObj(i -> "t".repeat(110) + i).toList();
         createAtHost(topics);
-        List<String> names = IntStream.range(0, 25).mapToObj(i -> "m" + i).toList();
+        List<String> names = IntStream.range(0, 70).mapToObj(i -> "m" + i).toList();
         for (String name : names) {
             var member = new SimulatedConsumer("remote", first);
             member.name = name;

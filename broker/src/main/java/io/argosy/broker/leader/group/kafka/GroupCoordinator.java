@@ -301,16 +301,16 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                                     name,
                                     offsets,
                                     (own, part) -> local.commit(caller, name, memberId, own, part),
-                                    () -> requireRejoin(membership),
+                                    () -> onHostConflict(membership, offsets.keySet()),
                                     completion),
                             () -> local.commit(caller, name, memberId, offsets, completion));
         });
     }
 
-    /** A host is asked about named topics only at a join. A classic member joins again by itself after a rejected commit. */
-    private void requireRejoin(Membership membership) {
+    /** A classic member needs no help, because it joins again after a rejected commit. */
+    private void onHostConflict(Membership membership, Set<QueueName> queues) {
         if (groups.get(membership.group()) instanceof ReconcilingGroup group) {
-            group.removeIfPresent(membership.member().memberId());
+            group.onHostConflict(membership.member().memberId(), queues);
         }
     }
 

@@ -48,6 +48,7 @@ final class HostLink {
 
     private static final int UTF8_BYTES_PER_CHAR_MAX = 3;
     private static final int OVERHEAD_BYTES = 32;
+    private static final int TOPIC_OVERHEAD_BYTES = 4;
     private static final ForwardedCaller NO_CALLER = new ForwardedCaller("", "", "");
 
     private record Pending(Operation operation, long bytes, CompletableFuture<Result> result) {}
@@ -89,7 +90,9 @@ final class HostLink {
                         member.profile().user(),
                         member.profile().clientName(),
                         member.profile().address()))
-                + bytesOf(member.profile().topics())
+                + member.profile().topics().stream()
+                        .mapToLong(topic -> TOPIC_OVERHEAD_BYTES + topic.length())
+                        .sum()
                 + member.assignment().size();
     }
 

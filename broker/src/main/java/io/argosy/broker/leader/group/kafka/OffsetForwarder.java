@@ -73,6 +73,7 @@ final class OffsetForwarder {
     CompletableFuture<Optional<RuntimeException>> checkPatternMatch(Caller caller, String group, String topic) {
         return askHosts(caller, group, List.of(topic))
                 .thenApply(result -> admissionError(result)
+                        .or(result::rejection)
                         .or(() -> result.errors().values().stream()
                                 .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)
                                 .findFirst()));

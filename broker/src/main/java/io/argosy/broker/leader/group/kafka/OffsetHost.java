@@ -108,7 +108,7 @@ final class OffsetHost {
     /** Stores the members with their admitted topics. Then throws if there are others, so that the coordinator repeats them. */
     private void setMembers(String group, GroupGeneration generation) {
         Map<String, Set<String>> checkedByUser = new HashMap<>();
-        Set<String> admitted = new HashSet<>();
+        Set<String> admitted = new HashSet<>(members.topicsOf(group));
         Optional<String> conflict = Optional.empty();
         for (Member member : generation.members()) {
             Set<String> checked = checkedByUser.computeIfAbsent(member.profile().user(), user -> new HashSet<>());

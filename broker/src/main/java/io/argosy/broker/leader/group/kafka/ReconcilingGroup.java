@@ -456,8 +456,13 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
                 completion, tryEach(leaving, claimed -> remove(requireLeavingMember(claimed), false)));
     }
 
-    void removeIfPresent(String memberId) {
-        Optional.ofNullable(members.get(memberId)).ifPresent(session -> remove(session, false));
+    /** Removes a member whose commit a host has rejected. Its next join gets the error, and no other member gets the topic. */
+    void onHostConflict(String memberId, Set<QueueName> queues) {
+        ReconcilingSession session = members.get(memberId);
+        if (session != null) {
+            queues.stream().map(QueueName::topic).filter(topics()::contains).forEach(planner::requireAdmission);
+            remove(session, false);
+        }
     }
 
     private void requireSpace(List<SizedMember> added, List<ReconcilingSession> replaced) {

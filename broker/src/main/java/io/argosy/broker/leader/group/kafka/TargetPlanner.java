@@ -56,6 +56,10 @@ final class TargetPlanner {
     private long startedNanos;
     private long refreshNanos;
     private Set<String> reportedConflicts = Set.of();
+
+    /** The topics that must be admitted again although a member has them. */
+    private Set<String> contestedTopics = new HashSet<>();
+
     private Matches matches = Matches.NONE;
 
     /** The inputs for which the assignor has left the current targets unchanged. */
@@ -82,6 +86,11 @@ final class TargetPlanner {
             running = true;
             continueOnLoop(topics.view(isOutdated()), view -> compute(view, Set.of()));
         }
+    }
+
+    /** Takes effect with the next change of the members. */
+    void requireAdmission(String topic) {
+        contestedTopics.add(topic);
     }
 
     void close() {
@@ -124,12 +133,14 @@ final class TargetPlanner {
                 });
         continueOnLoop(computed, plan -> {
             matches = plan.inputs.matches;
-            plan.newTopics.keySet().removeAll(group.topics());
+            plan.newTopics
+                    .keySet()
+                    .removeIf(topic -> group.topics().contains(topic) && !contestedTopics.contains(topic));
             topics.admit(plan.newTopics, rejected -> finish(plan, view, conflicts, rejected));
         });
     }
 
-    /** A pattern omits the topics that are rejected, because an error would stop the consumers of all others. */
+    /** The target omits the topics that are rejected, because an error would stop the consumers of all others. */
     private void finish(Plan plan, ClusterView view, Set<String> conflicts, Map<String, String> rejected) {
         if (closed) {
             return;
@@ -139,13 +150,14 @@ final class TargetPlanner {
             refreshIfDue();
         } else if (rejected.isEmpty()) {
             reportedConflicts = conflicts;
+            contestedTopics = new HashSet<>(conflicts);
             settled = plan.targetsById.isEmpty() ? plan.inputs : Inputs.NONE;
             end();
             group.retarget(plan.targetsById);
         } else {
             rejected.forEach((topic, reason) -> {
                 if (!reportedConflicts.contains(topic)) {
-                    log.warn("a pattern omits a topic: {} group={} topic={}", reason, group.name, topic);
+                    log.warn("the assignment omits a topic: {} group={} topic={}", reason, group.name, topic);
                 }
             });
             Set<String> all = new HashSet<>(conflicts);
