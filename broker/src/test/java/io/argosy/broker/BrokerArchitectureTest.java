@@ -1,14 +1,17 @@
 package io.argosy.broker;
 
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static io.argosy.broker.ProductionClasses.CLASSES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -18,6 +21,7 @@ import io.argosy.broker.protocol.text.TextProtocol;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.LogReader;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -31,12 +35,15 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
  * Checks the broker's layers (ARCHITECTURE.md, ADR 44). From bottom to top they are the message log, the replicated
  * state, the API, the leader layer that implements the API, and the protocol handlers. A layer may depend only on the
  * layers below it. Changing a rule here requires a design discussion.
  */
+@TestInstance(Lifecycle.PER_CLASS)
 class BrokerArchitectureTest {
 
     private static final String ROOT_PACKAGE = "io.argosy.broker";
@@ -53,6 +60,11 @@ class BrokerArchitectureTest {
     private static final List<String[]> LAYERS_BOTTOM_TO_TOP =
             List.of(LOG_PACKAGES, STATE_PACKAGES, API_PACKAGES, LEADER_PACKAGES, PROTOCOL_PACKAGES, WIRING_PACKAGES);
 
+    /** Not static, because this large graph would lengthen the garbage collection pauses of all later tests. */
+    private final JavaClasses production = new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPackages(ROOT_PACKAGE);
+
     @Test
     void noLayerDependsOnAHigherLayer() {
         for (int i = 0; i < LAYERS_BOTTOM_TO_TOP.size() - 1; i++) {
@@ -62,20 +74,31 @@ class BrokerArchitectureTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(union(LAYERS_BOTTOM_TO_TOP.subList(i + 1, LAYERS_BOTTOM_TO_TOP.size())))
-                    .check(CLASSES);
+                    .check(production);
         }
     }
 
     @Test
+    void oneMessageLogIsTheOnlyReaderOfTheRaftLog() {
+        noClasses()
+                .that()
+                .doNotBelongToAnyOf(MessageLog.class)
+                .should()
+                .accessTargetWhere(targetOwner(assignableTo(LogReader.class)))
+                .check(production);
+        assertThat(production.get(MessageLog.class).getConstructorCallsToSelf()).hasSize(1);
+    }
+
+    @Test
     void everyPackageBelongsToALayer() {
-        classes().should().resideInAnyPackage(union(LAYERS_BOTTOM_TO_TOP)).check(CLASSES);
+        classes().should().resideInAnyPackage(union(LAYERS_BOTTOM_TO_TOP)).check(production);
     }
 
     @Test
     void packagesOfTheLeaderLayerDependOnEachOtherInOneDirection() {
         // The first pattern counts a subpackage as part of its parent, and the second as a package of its own.
         for (String pattern : List.of(".leader.(*)..", ".leader.(**)")) {
-            slices().matching(ROOT_PACKAGE + pattern).should().beFreeOfCycles().check(CLASSES);
+            slices().matching(ROOT_PACKAGE + pattern).should().beFreeOfCycles().check(production);
         }
         noClasses()
                 .that()
@@ -83,7 +106,7 @@ class BrokerArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(ROOT_PACKAGE + ".leader")
-                .check(CLASSES);
+                .check(production);
     }
 
     /** Argosy's own generated package also defines value types, such as the cluster settings, which are allowed. */
@@ -98,7 +121,7 @@ class BrokerArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .haveNameMatching("io\\.argosy\\.proto\\..*(Request|Response|Grpc)(\\$.*)?")
-                .check(CLASSES);
+                .check(production);
     }
 
     @Test
@@ -129,7 +152,7 @@ class BrokerArchitectureTest {
                         MessageLog.class,
                         LogEntry.class,
                         RaftNode.class);
-        rule.check(CLASSES);
+        rule.check(production);
         rule.check(new ClassFileImporter().importPackagesOf(TextProtocol.class));
     }
 
@@ -145,18 +168,18 @@ class BrokerArchitectureTest {
                 .arePublic()
                 .should()
                 .be(KafkaHandlerWiring.class)
-                .check(CLASSES);
+                .check(production);
         noClasses()
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.apache.kafka..")
-                .check(CLASSES);
+                .check(production);
     }
 
     /** Components receive the clock, so that tests can control it. The doctor measures the real disk. */
     @Test
     void onlyBrokerContextAndBrokerDoctorReadTheMonotonicSystemClock() {
-        assertThat(CLASSES.stream()
+        assertThat(production.stream()
                         .flatMap(type -> type.getAccessesFromSelf().stream())
                         .filter(access -> access.getTarget().getFullName().equals("java.lang.System.nanoTime()"))
                         .map(access -> access.getOriginOwner().getName()))
@@ -185,7 +208,7 @@ class BrokerArchitectureTest {
                 .callMethod(Math.class, "random")
                 .orShould()
                 .callMethod(UUID.class, "randomUUID")
-                .check(CLASSES);
+                .check(production);
     }
 
     @Test
@@ -200,7 +223,7 @@ class BrokerArchitectureTest {
                 .dependOnClassesThat(areSubtypesOf(Thread.class))
                 .orShould()
                 .dependOnClassesThat(areSubtypesOf(Executor.class))
-                .check(CLASSES);
+                .check(production);
     }
 
     @Test
@@ -216,7 +239,7 @@ class BrokerArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .belongToAnyOf(File.class, FileInputStream.class, FileOutputStream.class, RandomAccessFile.class)
-                .check(CLASSES);
+                .check(production);
     }
 
     /** Uses reflection, because the supertypes of library classes are not imported (archunit.properties). */
