@@ -54,7 +54,7 @@ run_maven() {
   mkdir -p target
   # Every script that sources this has pipefail set.
   if ! mvn -B -ntp -Dmaven.test.skip=true -am "$@" 2>&1 | tee "$log" |
-    sed -n -u 's/^\[INFO\] Building Argosy :: \([a-z-]*\).*\[\(.*\)\]$/    \1 (\2)/p; s/^\[ERROR\]/    &/p'; then
+    sed -n -u 's/^\[INFO\] Building Argosy :: \([a-z0-9-]*\).*\[\(.*\)\]$/    \1 (\2)/p; s/^\[ERROR\]/    &/p'; then
     echo "The build failed; the whole output is in $log" >&2
     exit 1
   fi
