@@ -1,5 +1,5 @@
 /**
- * Knows who reads each consumer group. Every consumer's request passes {@link ConsumerGroupRegistry#admit}, and
+ * Knows who reads each consumer group. Every consumer passes {@link ConsumerGroupRegistry#admit}, and
  * {@link ReadState} lists the states of a topic and what each state does with a further consumer. A topic enters a state with
  * the first member or client of that kind, and leaves it with the last.
  *

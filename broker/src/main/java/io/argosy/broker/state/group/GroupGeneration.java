@@ -46,6 +46,11 @@ public record GroupGeneration(
         public Member(String id, String instanceId, Profile profile, ByteString assignment) {
             this(id, instanceId, profile, assignment, Optional.empty());
         }
+
+        /** Returns what another broker group keeps of this member. */
+        public Member copyWith(Predicate<String> isKeptTopic, ByteString keptAssignment) {
+            return new Member(id, "", profile.withTopics(isKeptTopic), keptAssignment);
+        }
     }
 
     /**
@@ -62,7 +67,7 @@ public record GroupGeneration(
             List<Protocol> protocols,
             List<String> topics) {
 
-        public Profile withTopics(Predicate<String> isKept) {
+        private Profile withTopics(Predicate<String> isKept) {
             List<String> kept = topics.stream().filter(isKept).toList();
             return new Profile(
                     user, clientName, address, sessionTimeoutMillis, rebalanceTimeoutMillis, protocols, kept);

@@ -21,14 +21,11 @@ import java.util.function.Supplier;
  * @param forwarder returns empty if there is no other broker group
  */
 record ClusterTopics(
-        String group,
-        LeaseContext context,
-        GroupOffsets offsets,
-        LocalOffsetService local,
-        Supplier<Optional<OffsetForwarder>> forwarder) {
+        String group, LeaseContext context, LocalOffsetService local, Supplier<Optional<OffsetForwarder>> forwarder) {
 
     /** @param fresh whether the other broker groups must have reported after this call */
     CompletableFuture<ClusterView> view(boolean fresh) {
+        GroupOffsets offsets = local.groupOffsets();
         return offsets.cluster()
                 .get()
                 .filter(cluster -> fresh)
@@ -38,6 +35,7 @@ record ClusterTopics(
 
     /** @param isAbandoned makes the resolver stop at its next task, without completing its futures */
     SubscriptionResolver resolver(BooleanSupplier isAbandoned) {
+        GroupOffsets offsets = local.groupOffsets();
         return new SubscriptionResolver(
                 context.topics(),
                 offsets.access().authorizer(),
@@ -58,7 +56,7 @@ record ClusterTopics(
         List<CompletableFuture<?>> checks = new ArrayList<>();
         subscriberByTopic.forEach((topic, caller) -> forwarder
                 .get()
-                .ifPresent(hosts -> checks.add(hosts.checkPatternMatch(caller, group, topic)
+                .ifPresent(hosts -> checks.add(hosts.confirmAdmission(caller, group, topic)
                         .thenAccept(error ->
                                 error.ifPresent(cause -> rejected.put(topic, String.valueOf(cause.getMessage())))))));
         var unused = CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))

@@ -478,7 +478,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     }
 
     private ReconcilingGroup newReconcilingGroup(String name, GroupGeneration stored) {
-        var topics = new ClusterTopics(name, context, groupOffsets, local, this::forwarder);
+        var topics = new ClusterTopics(name, context, local, this::forwarder);
         return new ReconcilingGroup(name, stored, progress.loop(), memory(), new GroupEnvironment(name), topics);
     }
 

@@ -70,7 +70,7 @@ final class OffsetForwarder {
     }
 
     /** Like {@link #checkAdmission}, but also returns an error if the host is unavailable, because it is not asked again. */
-    CompletableFuture<Optional<RuntimeException>> checkPatternMatch(Caller caller, String group, String topic) {
+    CompletableFuture<Optional<RuntimeException>> confirmAdmission(Caller caller, String group, String topic) {
         return askHosts(caller, group, List.of(topic))
                 .thenApply(result -> admissionError(result)
                         .or(result::rejection)
@@ -242,11 +242,10 @@ final class OffsetForwarder {
         Set<String> listed = new HashSet<>();
         long bytes = 0;
         for (Member member : members) {
-            Profile profile = member.profile().withTopics(topic -> !listed.contains(topic));
-            Member copy = new Member(member.id(), "", profile, ByteString.EMPTY);
+            Member copy = member.copyWith(topic -> !listed.contains(topic), ByteString.EMPTY);
             if (bytes + HostLink.bytesOf(copy) <= HostLink.BATCH_BYTES_MAX) {
                 bytes += HostLink.bytesOf(copy);
-                listed.addAll(profile.topics());
+                listed.addAll(copy.profile().topics());
                 fitting.add(copy);
             }
         }

@@ -120,11 +120,9 @@ final class OffsetHost {
             conflict = conflict.or(() -> rejected.values().stream().findFirst());
         }
         List<Member> kept = generation.members().stream()
-                .filter(member -> !admitted.isEmpty())
-                .map(member -> new Member(
-                        member.id(), "", member.profile().withTopics(admitted::contains), member.assignment()))
+                .map(member -> member.copyWith(admitted::contains, member.assignment()))
                 .toList();
-        members.setHosted(group, generation.copyWith(kept));
+        members.setHosted(group, generation.copyWith(admitted.isEmpty() ? List.of() : kept));
         if (conflict.isPresent()) {
             throw new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, conflict.get());
         }

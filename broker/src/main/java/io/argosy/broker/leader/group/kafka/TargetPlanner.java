@@ -57,8 +57,8 @@ final class TargetPlanner {
     private long refreshNanos;
     private Set<String> reportedConflicts = Set.of();
 
-    /** The topics that must be admitted again although a member has them. */
-    private Set<String> contestedTopics = new HashSet<>();
+    /** The topics whose commits a host has rejected since the last target. */
+    private final Set<String> contestedTopics = new HashSet<>();
 
     private Matches matches = Matches.NONE;
 
@@ -133,11 +133,13 @@ final class TargetPlanner {
                 });
         continueOnLoop(computed, plan -> {
             matches = plan.inputs.matches;
-            plan.newTopics
-                    .keySet()
-                    .removeIf(topic -> group.topics().contains(topic) && !contestedTopics.contains(topic));
+            plan.newTopics.keySet().removeIf(this::isAdmitted);
             topics.admit(plan.newTopics, rejected -> finish(plan, view, conflicts, rejected));
         });
+    }
+
+    private boolean isAdmitted(String topic) {
+        return group.topics().contains(topic) && !reportedConflicts.contains(topic) && !contestedTopics.contains(topic);
     }
 
     /** The target omits the topics that are rejected, because an error would stop the consumers of all others. */
@@ -150,7 +152,7 @@ final class TargetPlanner {
             refreshIfDue();
         } else if (rejected.isEmpty()) {
             reportedConflicts = conflicts;
-            contestedTopics = new HashSet<>(conflicts);
+            contestedTopics.clear();
             settled = plan.targetsById.isEmpty() ? plan.inputs : Inputs.NONE;
             end();
             group.retarget(plan.targetsById);
