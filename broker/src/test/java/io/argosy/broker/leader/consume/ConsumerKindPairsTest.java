@@ -11,7 +11,6 @@ import io.argosy.broker.api.PullByOffsetApi.PullMode;
 import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.RawFilterExpression;
-import io.argosy.broker.leader.group.ConsumerKind;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v2.Code;
@@ -21,12 +20,20 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.apache.rocketmq.client.java.impl.Client;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A second consumer arrives while a first one reads the same topic for the same consumer group. */
-final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
+final class ConsumerKindPairsTest extends ConsumerProtocolFixture {
+
+    /** The first two are Kafka's group protocols. */
+    enum Kind {
+        CLASSIC,
+        KIP_848,
+        REMOTING,
+        PULL,
+        LEASE
+    }
 
     enum Result {
         READS,
@@ -38,25 +45,34 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
     @ParameterizedTest
     @CsvSource({
         // first, second, before a failover and once the first has reconnected, in between
-        "KAFKA,    KAFKA,    READS,        READS",
-        "KAFKA,    REMOTING, REJECTED,     REJECTED",
-        "KAFKA,    PULL,     REJECTED,     REJECTED",
-        "KAFKA,    LEASE,    REJECTED,     REJECTED",
-        "REMOTING, KAFKA,    REJECTED,     MUST_RETRY",
+        "CLASSIC,  CLASSIC,  READS,        READS",
+        "CLASSIC,  KIP_848,  MUST_RETRY,   MUST_RETRY",
+        "CLASSIC,  REMOTING, REJECTED,     REJECTED",
+        "CLASSIC,  PULL,     REJECTED,     REJECTED",
+        "CLASSIC,  LEASE,    REJECTED,     REJECTED",
+        "KIP_848,  CLASSIC,  MUST_RETRY,   MUST_RETRY",
+        "KIP_848,  KIP_848,  READS,        READS",
+        "KIP_848,  REMOTING, REJECTED,     REJECTED",
+        "KIP_848,  PULL,     REJECTED,     REJECTED",
+        "KIP_848,  LEASE,    REJECTED,     REJECTED",
+        "REMOTING, CLASSIC,  REJECTED,     MUST_RETRY",
+        "REMOTING, KIP_848,  REJECTED,     MUST_RETRY",
         "REMOTING, REMOTING, READS,        READS",
         "REMOTING, PULL,     READS,        READS",
         "REMOTING, LEASE,    GETS_NOTHING, READS",
-        "PULL,     KAFKA,    REJECTED,     MUST_RETRY",
+        "PULL,     CLASSIC,  REJECTED,     MUST_RETRY",
+        "PULL,     KIP_848,  REJECTED,     MUST_RETRY",
         "PULL,     REMOTING, READS,        READS",
         "PULL,     PULL,     READS,        READS",
         "PULL,     LEASE,    READS,        READS",
-        "LEASE,    KAFKA,    REJECTED,     MUST_RETRY",
+        "LEASE,    CLASSIC,  REJECTED,     MUST_RETRY",
+        "LEASE,    KIP_848,  REJECTED,     MUST_RETRY",
         "LEASE,    REMOTING, READS,        READS",
         "LEASE,    PULL,     READS,        READS",
         "LEASE,    LEASE,    READS,        READS"
     })
     void firstKindDecidesWhetherTheSecondMayRead(
-            ConsumerKind first, ConsumerKind second, Result whileConnected, Result beforeReconnection) {
+            Kind first, Kind second, Result whileConnected, Result beforeReconnection) {
         connect(first);
         storeProgress(first);
         assertThat(read(second)).as("before the failover").isEqualTo(whileConnected);
@@ -74,14 +90,13 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
     }
 
     /** Kafka members are in the log, so they need not reconnect. */
-    private void connect(ConsumerKind kind) {
-        if (kind == ConsumerKind.KAFKA) {
+    private void connect(Kind kind) {
+        if (kind == Kind.CLASSIC || kind == Kind.KIP_848) {
             return;
         }
-        clients.onActivity(
-                "first", kind == ConsumerKind.LEASE ? ClientKind.PUSH_CONSUMER : ClientKind.PULL_CONSUMER, "g");
+        clients.onActivity("first", kind == Kind.LEASE ? ClientKind.PUSH_CONSUMER : ClientKind.PULL_CONSUMER, "g");
         clients.onSubscriptions("first", List.of(new TopicSubscription("orders", false, "*")));
-        if (kind == ConsumerKind.REMOTING) {
+        if (kind == Kind.REMOTING) {
             var request = new WatchRequest(
                     "g",
                     "first",
@@ -100,21 +115,23 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
         consumeService.groups().replicateConsumeModes();
     }
 
-    private void storeProgress(ConsumerKind kind) {
+    private void storeProgress(Kind kind) {
         switch (kind) {
-            case KAFKA -> stabilize(new Client("first"));
+            case CLASSIC -> stabilize(new Client("first"));
+            case KIP_848 -> settle(new Member("first"));
             case LEASE -> acknowledge(receiveOne().messages().get(0));
             case REMOTING, PULL -> {
-                var queue = new ConsumerOffsetApi.GroupQueue("g", QUEUE, kind == ConsumerKind.REMOTING);
+                var queue = new ConsumerOffsetApi.GroupQueue("g", QUEUE, kind == Kind.REMOTING);
                 consumeService.offsets().commit(client("first", ""), queue, 1, new Reply<>());
                 loop.runUntilIdle();
             }
         }
     }
 
-    private Result read(ConsumerKind kind) {
+    private Result read(Kind kind) {
         return switch (kind) {
-            case KAFKA -> join();
+            case CLASSIC -> resultOfJoin(new Client("second").join().outcome);
+            case KIP_848 -> resultOfJoin(new Member("second").heartbeat());
             case REMOTING -> pull(PullMode.REMOTING_CONSUMER);
             case PULL -> pull(PullMode.CONSUMER);
             case LEASE ->
@@ -129,8 +146,8 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
         };
     }
 
-    private Result join() {
-        // An admitted member waits for the others to join again.
+    private static Result resultOfJoin(Object outcome) {
+        // An admitted classic member waits for the others to join again.
         return Objects.requireNonNull(Map.<Object, Result>of(
                         OK,
                         Result.READS,
@@ -138,9 +155,11 @@ final class ConsumerKindPairsTest extends GroupCoordinatorFixture {
                         Result.READS,
                         ErrorCode.HA_NOT_AVAILABLE,
                         Result.MUST_RETRY,
+                        GroupError.Reason.OTHER_PROTOCOL,
+                        Result.MUST_RETRY,
                         GroupError.Reason.INCOMPATIBLE_PROTOCOL,
                         Result.REJECTED)
-                .get(new Client("second").join().outcome));
+                .get(outcome));
     }
 
     private Result pull(PullMode mode) {
