@@ -341,6 +341,7 @@ final class BrokerComparisonRunner {
             measureOnNewTopic(
                     ComparisonWorkload.DELAYED_CONSUME, candidates(ComparisonClients::consumed, ARGOSY, KAFKA));
             measureEndToEnd(ComparisonWorkload.DELAYED_END_TO_END, ARGOSY, RABBITMQ);
+            stopAllExcept(ComparisonWorkload.DELAYED_END_TO_END, List.of());
         }
     }
 

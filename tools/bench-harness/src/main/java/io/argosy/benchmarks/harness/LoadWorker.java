@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -112,6 +113,8 @@ final class LoadWorker {
             measured.takeLatencies();
             long before = measured.completedCount();
             long drained = activity.runUntil(deadlineAfter(request.seconds()));
+            // A cold system can need longer than a warm-up step for its first message.
+            await(() -> measured.completedCount() - before, 1, Long.MAX_VALUE);
             long acknowledged = measured.completedCount() - before;
             Histogram latencies = measured.takeLatencies();
             Map<String, Double> figures = window.end(acknowledged);
@@ -178,10 +181,10 @@ final class LoadWorker {
         LongAdder received = new LongAdder();
         Closeable consumer = stored.driver.consumer(stored.topic, true, body -> received.increment());
         try (consumer) {
-            await(received, 1, Long.MAX_VALUE);
+            await(received::sum, 1, Long.MAX_VALUE);
             MeasurementWindow window = new MeasurementWindow();
             long before = received.sum();
-            await(received, stored.messages, Long.MAX_VALUE);
+            await(received::sum, stored.messages, Long.MAX_VALUE);
             Map<String, Double> figures = window.end(received.sum() - before);
             figures.put(ComparisonMetricNames.MESSAGES, (double) received.sum());
             return figures;
@@ -195,25 +198,25 @@ final class LoadWorker {
             LongAdder received = new LongAdder();
             Closeable consumer = stored.driver.consumer(stored.topic, true, body -> received.increment());
             try (consumer) {
-                await(received, stored.messages, deadlineNanos - System.nanoTime());
+                await(received::sum, stored.messages, deadlineNanos - System.nanoTime());
             }
             total += received.sum();
         }
         return total;
     }
 
-    private static void await(LongAdder received, long count, long timeoutNanos) {
+    private static void await(LongSupplier completed, long count, long timeoutNanos) {
         long startNanos = System.nanoTime();
         long progressNanos = startNanos;
-        long seen = 0;
+        long seen = completed.getAsLong();
         while (seen < count && System.nanoTime() - startNanos < timeoutNanos) {
             DeadlineSleeper.sleepSeconds(POLL_SECONDS);
-            long now = received.sum();
+            long now = completed.getAsLong();
             if (now > seen) {
                 seen = now;
                 progressNanos = System.nanoTime();
             } else if (System.nanoTime() - progressNanos > STALL_TIMEOUT.toNanos()) {
-                throw new IllegalStateException("the consumer stalled after " + seen + " of " + count + " messages");
+                throw new IllegalStateException("the client stalled after " + seen + " of " + count + " messages");
             }
         }
     }

@@ -142,10 +142,13 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void runningClustersStopBeforeTheDelayStarts() throws Exception {
+    void runningClustersStopBeforeTheDelayStartsAndEnds() throws Exception {
         run(Part.DELAY, Part.CONSUME);
 
-        assertThat(recordedSteps).containsSequence("stop", "delay").containsSubsequence("delay", "PRODUCE", "no delay");
+        assertThat(recordedSteps)
+                .containsSequence("stop", "delay")
+                .containsSequence("stop", "no delay")
+                .containsSubsequence("delay", "PRODUCE", "no delay");
     }
 
     @Test
