@@ -100,7 +100,10 @@ final class LimitsTable {
                     "Bytes in the name of a consumer group with only Kafka consumers",
                     Unit.COUNT,
                     "wire.name.ResourceNames#KAFKA_GROUP_BYTES_MAX"),
-            new Limit("Characters in a client ID", Unit.COUNT, "wire.protocol.ClientHeaders#CLIENT_ID_CHARS_MAX"),
+            new Limit(
+                    "Characters in a RocketMQ or Argosy client ID",
+                    Unit.COUNT,
+                    "wire.protocol.ClientHeaders#CLIENT_ID_CHARS_MAX"),
             new Limit("Queues per topic in one broker group", Unit.COUNT, "broker.state.topic.TopicLimits#QUEUES_MAX"),
             new Limit("Queues per broker group", Unit.COUNT, "broker.state.topic.TopicTable#BROKER_GROUP_QUEUES_MAX"),
             new Limit(
@@ -145,7 +148,10 @@ final class LimitsTable {
                     "Time for which an Argosy push consumer renews a lease",
                     Unit.TIME,
                     "wire.protocol.LeaseRenewalTerms#TOTAL_LEASE_MAX"),
-            new Limit("Topics per consumer", Unit.COUNT, "server.session.ClientSettingsNegotiator#SUBSCRIPTIONS_MAX"),
+            new Limit(
+                    "Topics per RocketMQ gRPC or Argosy consumer",
+                    Unit.COUNT,
+                    "server.session.ClientSettingsNegotiator#SUBSCRIPTIONS_MAX"),
             new Limit(
                     "Characters in all filters of a consumer",
                     Unit.COUNT,
