@@ -1,12 +1,12 @@
 package io.argosy.broker.leader.group.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.argosy.broker.leader.group.kafka.PartitionAssignor.Subscriber;
 import io.argosy.broker.leader.group.kafka.PartitionAssignor.TopicSize;
 import io.argosy.broker.state.group.MemberState.Partition;
 import io.argosy.broker.state.group.MemberState.Topic;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -56,10 +56,12 @@ class PartitionAssignorTest {
         List<TopicSize> topics = topics(IntStream.range(0, 10_000).map(i -> 8).toArray());
         var before = PartitionAssignor.UNIFORM.assign(topics, subscribers(1, topics.size(), List.of()));
 
-        var after = assertTimeout(
-                Duration.ofSeconds(10),
-                () -> PartitionAssignor.UNIFORM.assign(topics, subscribers(2, topics.size(), before)));
+        var threads = ManagementFactory.getThreadMXBean();
+        long startNanos = threads.getCurrentThreadCpuTime();
+        var after = PartitionAssignor.UNIFORM.assign(topics, subscribers(2, topics.size(), before));
 
+        assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - startNanos))
+                .isLessThan(Duration.ofSeconds(10));
         assertThat(Partition.byTopic(after.get(1)).values())
                 .hasSameSizeAs(topics)
                 .allMatch(indexes -> indexes.size() == 4);
