@@ -100,7 +100,7 @@ ensure_toolchain
 use_utf8_locale || true
 # In a virtual machine, huge pages save a tenth of the CPU time.
 test_flags=$(huge_pages_flag)
-export MAVEN_OPTS="$test_flags ${MAVEN_OPTS:-}"
+export MAVEN_OPTS="$test_flags -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${MAVEN_OPTS:-}"
 # With one CPU, RocketMQ's gRPC client can deadlock (docs/guides/transactions.md).
 [ "$cores" -gt 1 ] || test_flags+=" -XX:ActiveProcessorCount=2"
 options+=("-Dargosy.jvmFlags=$test_flags" "-Dargosy.cores=$cores")
@@ -214,8 +214,8 @@ finish() {
 run_ordinary_tests() {
   print_status "testing"
   suite server-tests servers &
-  niceness=2 suite embedded-tests embedded &
-  niceness=3 suite unit-tests unit &
+  niceness=4 suite embedded-tests embedded &
+  niceness=6 suite unit-tests unit &
   { create_class_archive; niceness=4 suite process-tests processes; } &
   await unit-tests server-tests embedded-tests process-tests
   report report || failed+=" report"
@@ -243,15 +243,17 @@ fi
 
 [ -z "$base" ] || select_changed_modules
 rm -rf {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
-if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
+# The tools are unpacked whenever the build leaves a core idle.
+if [ "$setup" = yes ]; then { nice -n 15 scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
 if [ "$build" = yes ]; then
   print_status "building"
   # Maven would keep the classes of deleted sources if scripts/test.sh has compiled them.
   [ ! -e target/prepared ] || run_build_tool IncrementalCompiler
-  # Growing the heap in steps takes a tenth of the build time.
-  build_flags="-XX:InitialRAMPercentage=12 -XX:MetaspaceSize=256m"
-  # A whole build gains from the optimizing compiler if that inlines little. Type inference throws many deep exceptions.
-  build_flags+=" -XX:TieredStopAtLevel=4 -XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000 -XX:MaxJavaStackTraceDepth=20"
+  # Growing the heap in steps takes a tenth of the build time. Type inference throws many deep exceptions.
+  build_flags="-XX:InitialRAMPercentage=12 -XX:NewRatio=1 -XX:MaxTenuringThreshold=1 -XX:MetaspaceSize=256m -XX:MaxJavaStackTraceDepth=20"
+  # A whole build gains from the optimizing compiler if that takes only the hottest methods, and optimizes little.
+  build_flags+=" -XX:TieredStopAtLevel=4 -XX:Tier4InvocationThreshold=15000 -XX:Tier4CompileThreshold=45000"
+  build_flags+=" -XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-DoEscapeAnalysis"
   MAVEN_OPTS="$build_flags $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
   await build
   [ -z "$failed" ] || finish

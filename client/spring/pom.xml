@@ -12,7 +12,7 @@
   <description>The Java client in Spring Boot: beans, listeners, health and metrics</description>
 
   <properties>
-    <argosy.skip>${argosy.skip.embedded}</argosy.skip>
+    <argosy.skip>${argosy.skip.processes}</argosy.skip>
   </properties>
 
   <!-- Applications get those of packaging/src/maven/argosy-spring-boot-starter.xml. -->

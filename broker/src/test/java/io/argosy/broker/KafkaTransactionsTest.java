@@ -55,6 +55,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -69,6 +71,7 @@ final class KafkaTransactionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Execution(ExecutionMode.CONCURRENT)
     void recordsAndOffsetsTakeEffectOnlyWithTheCommitEvenIfTheLeaderIsKilled(boolean newProtocol) throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 var producer = producer(settings(cluster, cluster.awaitLeader()), newProtocol)) {
@@ -111,6 +114,7 @@ final class KafkaTransactionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Execution(ExecutionMode.CONCURRENT)
     void successorAndTimeoutAbortTheTransactionAndFenceItsProducer(boolean newProtocol) throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 1);
                 var zombie = producer(settings(cluster, 0), newProtocol);
@@ -145,6 +149,7 @@ final class KafkaTransactionsTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void onlyAUserWithThePermissionCanFenceEndOrJoinATransaction() throws Exception {
         try (var server = new FileConfiguredBroker(directory)) {
             var access = AccessSettings.withUsers(
@@ -197,6 +202,7 @@ final class KafkaTransactionsTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void endOnAnOlderConnectionIsDroppedAndAMissingBatchIsNeverSkipped() throws Exception {
         try (var server = new FileConfiguredBroker(directory);
                 var old = new KafkaTestClient(server.broker.clientAddress().port())) {
@@ -218,6 +224,7 @@ final class KafkaTransactionsTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void fullMemoryRejectsGrowthUntilATransactionEnds() throws Exception {
         try (var server = new FileConfiguredBroker(directory);
                 var client = new KafkaTestClient(server.broker.clientAddress().port())) {
@@ -249,6 +256,7 @@ final class KafkaTransactionsTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void level20RejectsTransactionsTheirPermissionAndTheConsumerProtocol() throws Exception {
         try (LocalCluster cluster = LocalCluster.startAtFeatureLevel(directory, 20);
                 var producer = producer(settings(cluster, 0), true);

@@ -22,12 +22,15 @@ import java.util.Locale;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 final class ReloadTest {
 
     private int sentCount;
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void sendsPassThroughALimitOfOneMebibyteSeveralTimes(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = server.channel(server.broker.clientAddress());
@@ -40,6 +43,7 @@ final class ReloadTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = server.channel(server.broker.clientAddress());
@@ -75,6 +79,7 @@ final class ReloadTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void lowerLimitNeedsARestartOnlyBelowEightSegments(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 64MiB")) {
             server.writeConfig("raft.maxBytes: 16MiB");
