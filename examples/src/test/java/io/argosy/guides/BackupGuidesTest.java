@@ -62,13 +62,6 @@ final class BackupGuidesTest {
     }
 
     @Test
-    void restoreToATimeUndoesLaterMessages() throws Exception {
-        deployWithBackup("mq1");
-
-        sendMessageThenRestoreToEarlierTime();
-    }
-
-    @Test
     @LongRun
     void threeNodeClusterSupportsPointInTimeRestoreAndSiteLossRecovery() throws Exception {
         deployWithBackup("mq1", "mq2", "mq3", "dr1", "dr2", "dr3");

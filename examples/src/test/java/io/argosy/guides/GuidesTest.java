@@ -75,7 +75,8 @@ final class GuidesTest {
                 clusters.add(List.of(page));
             }
         }
-        return clusters;
+        // The ordinary run takes only the first operations page.
+        return LongRun.ENABLED ? clusters : clusters.subList(0, 2);
     }
 
     /** Ends with the README's program again, to show that no guide leaves behind a setting that breaks it. */

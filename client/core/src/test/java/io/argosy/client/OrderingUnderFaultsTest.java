@@ -137,9 +137,13 @@ final class OrderingUnderFaultsTest {
                 assertThat(message.outcomeCount).as("%s", message).isEqualTo(1);
                 if (message.receipt != null) {
                     acknowledged.add(message.body);
-                    assertThat(ids).as("%s", message).containsEntry(message.receipt.messageId(), message.body);
+                    assertThat(ids.get(message.receipt.messageId()))
+                            .as("%s", message)
+                            .isEqualTo(message.body);
                 } else if (!(message.failure instanceof ArgosyException.UnknownOutcome)) {
-                    assertThat(kept).as("%s", message).doesNotContain(message.body);
+                    assertThat(kept.contains(message.body))
+                            .as("%s is stored", message)
+                            .isFalse();
                 }
             }
             for (int group = 0; group < MESSAGE_GROUP_COUNT; group++) {

@@ -28,6 +28,7 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,10 +126,10 @@ class GapConsumingTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void pushConsumerPassesABillionOffsetsWithinASecond() {
+    void pushConsumerPassesUpToABillionOffsetsWithinASecond() {
         createTopic(Reader.PLAIN);
         send("first");
-        GapFixture.appendOffsets(leader, TOPIC, 1_000_000_000);
+        GapFixture.appendOffsets(leader, TOPIC, LongRun.ENABLED ? 1_000_000_000 : 100_000_000);
         send("last");
         remove(offset -> false);
 

@@ -17,15 +17,18 @@ import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which messages the leader deletes, moves and rewrites from feature level 21 on. */
@@ -463,8 +466,12 @@ class HistoryRetentionTest extends HistoryFixture {
         assertThat(retention.writtenHistoryBytes()).isLessThan(5_000_000);
     }
 
+    static LongStream trafficSeeds() {
+        return LongStream.rangeClosed(1, LongRun.ENABLED ? 6 : 2);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    @MethodSource("trafficSeeds")
     void randomTrafficNeverStopsAllSendsOrLosesAnUndeletableMessage(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Duration> periods = List.of(FOREVER, Duration.ofHours(1), THREE_DAYS, THREE_DAYS, Duration.ofDays(30));

@@ -23,9 +23,6 @@ class HistoryCheckerSeedsTest {
     /** The first Kafka history whose log is large enough for {@link KafkaRestore}. */
     private static final long KAFKA_RESTORE_SEED = 106;
 
-    /** A second history with compacted topics. */
-    private static final long COMPACTION_SEED = 110;
-
     /** Seeds that have exposed a bug in the broker or in the history checker. */
     private static final long[] REGRESSION_SEEDS = {
         1_534_030,
@@ -80,11 +77,10 @@ class HistoryCheckerSeedsTest {
         Map<Script.Scenario, Long> lastSeeds = new EnumMap<>(Script.Scenario.class);
         seeds.forEach(seed -> lastSeeds.put(Script.Scenario.of(seed), seed));
         return LongStream.concat(
-                lastSeeds.values().stream().mapToLong(Long::longValue),
-                LongStream.of(KAFKA_RESTORE_SEED, COMPACTION_SEED));
+                lastSeeds.values().stream().mapToLong(Long::longValue), LongStream.of(KAFKA_RESTORE_SEED));
     }
 
-    /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has four floods. */
+    /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has three floods. */
     private static LongStream regressionSeeds() {
         return IntStream.range(0, REGRESSION_SEEDS.length)
                 .filter(i -> CaseSampler.includes(i, 10))

@@ -6,6 +6,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.QueueAssignmentApi.Strategy;
 import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -274,7 +275,7 @@ final class QueueRebalancerTest {
     /** They come, leave and die, and so do leaders: no queue is read twice, and in the end each is read. */
     @Test
     void noQueueEverHasTwoReaders() {
-        for (int seed = 0; seed < 60; seed++) {
+        for (int seed = 0; seed < (LongRun.ENABLED ? 60 : 20); seed++) {
             random = new Random(seed);
             members.clear();
             queueCount = 1 + random.nextInt(20);
