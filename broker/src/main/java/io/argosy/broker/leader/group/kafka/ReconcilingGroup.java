@@ -304,7 +304,7 @@ final class ReconcilingGroup extends KafkaGroup<ReconcilingSession> {
         if (request.assignor()
                 .filter(chosen -> PartitionAssignor.named(chosen).isEmpty())
                 .isPresent()) {
-            throw error(Reason.UNKNOWN_ASSIGNOR, "has only the assignors uniform and range: set group.remote.assignor");
+            throw error(Reason.UNKNOWN_ASSIGNOR, "has no such assignor: set group.remote.assignor to uniform or range");
         }
         return new Subscription(
                 request.topics()
