@@ -37,14 +37,8 @@ import org.apache.rocketmq.remoting.RPCHook;
  */
 public final class ClassicProgram {
 
-    /** Between two looks at the routes; what clients do if nobody sets it. */
-    private static final int POLL_MILLIS = Integer.getInteger("poll", 30_000);
-
     /** Clients give a call 3 s, which a process that has just started on a busy machine needs for itself. */
     private static final int TIMEOUT_MILLIS = Integer.getInteger("timeout", 20_000);
-
-    /** Between two messages of a load. */
-    private static final long PAUSE_NANOS = Long.getLong("pause", 5) * 1_000_000;
 
     private static final int ORDER_KEYS = 4;
 
@@ -95,7 +89,7 @@ public final class ClassicProgram {
         client.setNamesrvAddr(setting(group, "servers", servers));
         client.setUseTLS(Boolean.parseBoolean(setting(group, "tls", "false")));
         client.setInstanceName(System.nanoTime() + "");
-        client.setPollNameServerInterval(POLL_MILLIS);
+        client.setPollNameServerInterval(Integer.parseInt(setting(group, "poll", "30000")));
         client.setMqClientApiTimeout(TIMEOUT_MILLIS);
     }
 
@@ -195,10 +189,7 @@ public final class ClassicProgram {
                 load(words[0], words[1], words[2]);
                 return;
             case "stop":
-                stopping = true;
-                for (Thread load : loads) {
-                    load.join();
-                }
+                stopLoads();
                 say("stopped");
                 return;
             case "view":
@@ -217,8 +208,11 @@ public final class ClassicProgram {
                 say("left");
                 return;
             case "close":
+                stopLoads();
                 consumers.forEach(DefaultMQPushConsumer::shutdown);
+                consumers.clear();
                 producers.values().forEach(DefaultMQProducer::shutdown);
+                producers.clear();
                 say("closed");
                 return;
             default:
@@ -272,12 +266,21 @@ public final class ClassicProgram {
                         number--; // With a selector the library sends once: the application sends again, to keep the order.
                     }
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(Long.parseLong(setting(group, "pause", "5")) * 1_000_000);
             }
         });
         loads.add(load);
         load.start();
         say("loading", topic);
+    }
+
+    private void stopLoads() throws InterruptedException {
+        stopping = true;
+        for (Thread load : loads) {
+            load.join();
+        }
+        loads.clear();
+        stopping = false;
     }
 
     private interface Sender {

@@ -39,6 +39,7 @@ final class RemotingClientProcess implements AutoCloseable {
     private final Writer commandWriter;
     private final LinkedBlockingDeque<List<String>> responses = new LinkedBlockingDeque<>();
     private final Queue<Line> outputLines = new ConcurrentLinkedQueue<>();
+    private boolean reusable;
 
     /** An output line and the time at which it was read. */
     record Line(List<String> fields, long receivedNanos) {
@@ -62,6 +63,13 @@ final class RemotingClientProcess implements AutoCloseable {
     /** @param properties of its JVM, such as {@code tls=true} */
     static RemotingClientProcess start(String version, String servers, String... properties) {
         return startProgram(mainClass(version), version, servers, properties);
+    }
+
+    /** Starts a process that outlives {@link #close}, which shuts down only its producers and push consumers. */
+    static RemotingClientProcess startReusable(String version, String servers) {
+        RemotingClientProcess client = start(version, servers);
+        client.reusable = true;
+        return client;
     }
 
     /** @param name of a class in {@code resources/classic} that reads commands as {@code ClassicProgram} does */
@@ -279,7 +287,7 @@ final class RemotingClientProcess implements AutoCloseable {
         return line;
     }
 
-    /** Sets {@code servers}, {@code tls} or credentials for a producer or consumer group, before its first use. */
+    /** Sets properties such as {@code servers} or {@code tls} for a producer or consumer group, before its first use. */
     void configure(String group, String... settings) {
         request("set", "set", group, String.join("\t", settings));
     }
@@ -291,6 +299,12 @@ final class RemotingClientProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        kill();
+        if (reusable) {
+            request("closed", "close");
+            responses.clear();
+            outputLines.clear();
+        } else {
+            kill();
+        }
     }
 }

@@ -48,8 +48,8 @@ class RemotingClientsIT {
     @BeforeAll
     static void startClients(TestCluster shared) {
         cluster = shared;
-        v4Client = cluster.remotingClient(VERSION_4);
-        v5Client = cluster.remotingClient(VERSION_5);
+        v4Client = cluster.reusedRemotingClient(VERSION_4);
+        v5Client = cluster.reusedRemotingClient(VERSION_5);
         v4DirectClientWithOneRetry = RemotingClientProcess.start(VERSION_4, cluster.replicaAddress(1), "attempts=1");
     }
 

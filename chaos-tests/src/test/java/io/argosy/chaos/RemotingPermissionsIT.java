@@ -40,9 +40,11 @@ class RemotingPermissionsIT {
     @Test
     void unauthorizedGroupDoesNotAffectOtherGroupsInTheSameProcess() {
         cluster.runCli("topic", "create", "rights", "--queues", "2");
-        try (RemotingClientProcess client =
-                        cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopUserSecret);
-                RemotingClientProcess rejected = cluster.remotingClient("5.3.3")) {
+        try (RemotingClientProcess client = cluster.reusedRemotingClient("4.9.8");
+                RemotingClientProcess rejected = cluster.reusedRemotingClient("5.3.3")) {
+            for (String group : List.of("rights-first", "rights-second", "rights-producer")) {
+                client.configure(group, "accessKey=classic-shop", "secretKey=" + shopUserSecret);
+            }
             rejected.configure(
                     "wrong-secret",
                     "servers=" + cluster.replicaAddress(1),
@@ -52,7 +54,7 @@ class RemotingPermissionsIT {
             client.request("consuming", "consume", "rights-first", "rights");
 
             for (int i = 0; i < 4; i++) {
-                client.request("sent", "send", "p", "rights", "a", "k", "m" + i);
+                client.request("sent", "send", "rights-producer", "rights", "a", "k", "m" + i);
             }
             awaitReceived(client, "rights-first", 4);
             for (String group : List.of("anonymous", "wrong-secret")) {

@@ -236,7 +236,7 @@ class RocketMqJavaClientIT {
         }
         try (Producer producer =
                         client.transactionProducer("kill-transactions", view -> TransactionResolution.UNKNOWN);
-                RemotingClientProcess remoting = cluster.remotingClient("4.9.8")) {
+                RemotingClientProcess remoting = cluster.reusedRemotingClient("4.9.8")) {
             remoting.request("consuming", "consume", "kill-remoting", "kill-remoting");
             remoting.request("sent", "send", "p", "kill-remoting", "a", "k", "before");
             await().until(() -> remoting.receivedBodies("kill-remoting").contains("before"));

@@ -39,13 +39,15 @@ class RollingRestartIT {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         cluster.runCli("topic", "create", FIFO_TOPIC, "--type", "fifo");
         String[] settings = {"pause=" + SEND_PAUSE_MILLIS, "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
-        try (RemotingClientProcess steady = cluster.remotingClient("4.9.8", settings);
+        try (RemotingClientProcess steady = cluster.reusedRemotingClient("4.9.8");
                 RemotingClientProcess rare = LongRun.ENABLED
-                        ? RemotingClientProcess.start("5.3.3", replicaEndpoints(cluster), settings)
+                        ? RemotingClientProcess.start("5.3.3", replicaEndpoints(cluster))
                         : steady;
                 Producer grpc =
                         TestCluster.grpcClient(cluster.endpoints(), false).producer(TOPIC, FIFO_TOPIC);
                 SteadyLoad argosy = new SteadyLoad(cluster, TOPIC)) {
+            steady.configure("steady", settings);
+            rare.configure("rare", settings);
             sendToEachBrokerName(rare);
             steady.request("loading", "load", "ordered", "steady", TOPIC);
             steady.request("loading", "load", "plain", "steady", TOPIC);

@@ -57,6 +57,7 @@ final class TestCluster extends ProcessCluster {
 
     private final PortBlockReservation reservation;
     private final int featureLevelMin;
+    private final Map<String, RemotingClientProcess> remotingClientsByVersion = new HashMap<>();
 
     private TestCluster(
             Path directory,
@@ -244,6 +245,7 @@ final class TestCluster extends ProcessCluster {
     @Override
     public void close() {
         try (reservation) {
+            remotingClientsByVersion.values().forEach(RemotingClientProcess::kill);
             super.close();
             keepLogs();
             RunDirectoryCleaner.delete(directory());
@@ -272,6 +274,15 @@ final class TestCluster extends ProcessCluster {
 
     RemotingClientProcess remotingClient(String version, String... properties) {
         return RemotingClientProcess.start(version, endpoints(), properties);
+    }
+
+    /**
+     * Returns a process that test classes use one after another, because a new JVM needs seconds to warm up. Close it
+     * after use, but do not kill it. A group keeps its settings, so configure only groups that no other test uses.
+     */
+    RemotingClientProcess reusedRemotingClient(String version) {
+        return remotingClientsByVersion.computeIfAbsent(
+                version, key -> RemotingClientProcess.startReusable(version, endpoints()));
     }
 
     RocketMqClientFactory grpcClient() {
