@@ -65,7 +65,13 @@ final class BackupGuidesTest {
     @LongRun
     void threeNodeClusterSupportsPointInTimeRestoreAndSiteLossRecovery() throws Exception {
         deployWithBackup("mq1", "mq2", "mq3", "dr1", "dr2", "dr3");
-        sendMessageThenRestoreToEarlierTime();
+        restoreTime = Instant.now();
+        send("mq1", "bad");
+        assertThat(readOrders("mq1")).containsExactly("first", "bad");
+
+        runSection(BACKUP_PAGE, "Restore to a time");
+
+        assertThat(readOrders("mq1")).containsExactly("first");
         send("mq1", "last");
         awaitUpload("mq1");
 
@@ -173,16 +179,6 @@ final class BackupGuidesTest {
                         machines.homeDirectory(name).resolve("argosy-config.tgz"));
             }
         }
-    }
-
-    private void sendMessageThenRestoreToEarlierTime() throws Exception {
-        restoreTime = Instant.now();
-        send("mq1", "bad");
-        assertThat(readOrders("mq1")).containsExactly("first", "bad");
-
-        runSection(BACKUP_PAGE, "Restore to a time");
-
-        assertThat(readOrders("mq1")).containsExactly("first");
     }
 
     private void runSection(String page, String heading) throws Exception {

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.benchmarks.Driver;
 import io.argosy.benchmarks.ResourceUsageMeter;
 import io.argosy.wire.testing.Host;
-import java.lang.reflect.Proxy;
+import java.io.Closeable;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class LoadWorkerTest {
@@ -15,7 +17,7 @@ class LoadWorkerTest {
     @Test
     void measurementOfASlowSystemLastsUntilAMessageCompletes() throws Exception {
         Host.assumeLinux("/proc");
-        var worker = new LoadWorker(options -> acknowledging(Driver.class), new ResourceUsageMeter(Optional.empty()));
+        var worker = new LoadWorker(options -> new AcknowledgingDriver(), new ResourceUsageMeter(Optional.empty()));
         Workload twicePerSecond = Workload.of("slow", Map.of(), "topic", 1).withRate(2);
 
         Map<String, Double> figures = worker.run(LoadWorkerRequest.produce(twicePerSecond, 0.1, 0));
@@ -23,13 +25,46 @@ class LoadWorkerTest {
         assertThat(figures.get(ComparisonMetricNames.MESSAGES_PER_SECOND)).isPositive();
     }
 
-    /** Returns a driver or sender that completes every send at once. */
-    private static <T> T acknowledging(Class<T> type) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
-            if (method.getName().equals("send")) {
-                ((Driver.Completion) args[3]).done(1, null);
-            }
-            return method.getName().equals("sender") ? acknowledging(Driver.Sender.class) : null;
-        }));
+    /** Completes every send at once. */
+    private static final class AcknowledgingDriver implements Driver, Driver.Sender {
+        @Override
+        public Sender sender() {
+            return this;
+        }
+
+        @Override
+        public void send(String topic, int queue, byte[] body, Completion completion) {
+            completion.done(1, null);
+        }
+
+        @Override
+        public void sendAndWait(String topic, byte[] body) {}
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void createTopic(String topic, int queues) {}
+
+        @Override
+        public void deleteTopic(String topic) {}
+
+        @Override
+        public Closeable consumer(String topic, boolean fromStart, Consumer<ByteBuffer> receiver) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public int leader(String topic) {
+            return 1;
+        }
+
+        @Override
+        public boolean retryable(Throwable failure) {
+            return false;
+        }
+
+        @Override
+        public void close() {}
     }
 }
