@@ -1,17 +1,17 @@
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TimeZone;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import java.util.zip.ZipOutputStream;
 
 /**
  * Copies jars without the native libraries of other platforms, which are three quarters of their size. A single file
@@ -50,6 +50,8 @@ final class NativeLibraries {
                 System.exit(2);
             }
         }
+        // The timestamps in a copy depend on the time zone.
+        TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
         List<Path> jars;
         try (Stream<Path> files = Files.list(Path.of(args[0]))) {
             jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
@@ -62,23 +64,14 @@ final class NativeLibraries {
         }
     }
 
+    /** Deletes from a copy, so that the remaining entries are not compressed again. */
     private static void copy(Path jar, Path copy, List<String> platforms) throws IOException {
-        try (ZipFile from = new ZipFile(jar.toFile())) {
-            List<? extends ZipEntry> entries = Collections.list(from.entries());
-            if (entries.stream().allMatch(entry -> isWanted(entry.getName(), platforms))) {
-                Files.copy(jar, copy);
-                return;
-            }
-            try (OutputStream file = new BufferedOutputStream(Files.newOutputStream(copy));
-                    ZipOutputStream to = new ZipOutputStream(file)) {
-                for (ZipEntry entry : entries) {
-                    if (isWanted(entry.getName(), platforms)) {
-                        ZipEntry copied = new ZipEntry(entry);
-                        copied.setCompressedSize(-1);
-                        to.putNextEntry(copied);
-                        from.getInputStream(entry).transferTo(to);
-                        to.closeEntry();
-                    }
+        Files.copy(jar, copy);
+        try (ZipFile from = new ZipFile(jar.toFile());
+                FileSystem to = FileSystems.newFileSystem(copy)) {
+            for (ZipEntry entry : Collections.list(from.entries())) {
+                if (!isWanted(entry.getName(), platforms)) {
+                    Files.delete(to.getPath(entry.getName()));
                 }
             }
         }
