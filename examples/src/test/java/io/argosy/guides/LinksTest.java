@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -29,6 +31,8 @@ final class LinksTest {
     private static final Pattern SOURCE_FILE_NAME =
             Pattern.compile("[^.]+|.*\\.(java|proto|sh|xml|yaml|yml|js|html|py|txt|service|properties)");
     private static final Set<String> GENERATED_DIRS = Set.of("target", "node_modules");
+
+    private final Map<Path, Set<String>> anchorsByPage = new HashMap<>();
 
     @Test
     void noMarkdownLinkIsDead() throws IOException {
@@ -79,7 +83,7 @@ final class LinksTest {
         assertThat(deadLinks(page)).containsExactly("b.md", "#comment", "a.md#重试-2");
     }
 
-    private static List<String> deadLinks(Path page) throws IOException {
+    private List<String> deadLinks(Path page) throws IOException {
         List<String> dead = new ArrayList<>();
         for (String link : matches(LINK, textWithoutCode(page))) {
             if (!exists(page, link)) {
@@ -89,15 +93,19 @@ final class LinksTest {
         return dead;
     }
 
-    private static boolean exists(Path from, String link) throws IOException {
+    private boolean exists(Path from, String link) throws IOException {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]);
-        return Files.exists(target) && (parts.length == 1 || anchors(target).contains(parts[1]));
+        return Files.exists(target) && (parts.length == 1 || anchors(target.normalize()).contains(parts[1]));
     }
 
     /** Derives anchors from headings as GitHub does, including the numbers of repeated headings. */
-    private static Set<String> anchors(Path page) throws IOException {
+    private Set<String> anchors(Path page) throws IOException {
         Set<String> anchors = new HashSet<>();
+        Set<String> known = anchorsByPage.putIfAbsent(page, anchors);
+        if (known != null) {
+            return known;
+        }
         for (String heading : matches(HEADING, textWithoutCode(page))) {
             String base = heading.strip()
                     .toLowerCase(Locale.ROOT)

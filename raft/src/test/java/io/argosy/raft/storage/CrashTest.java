@@ -11,6 +11,7 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.storage.FaultyDisk.PowerLostException;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -363,7 +364,7 @@ class CrashTest {
     @Tag("R63")
     void directAppendsSurviveAPowerFailureOrAKillInEveryOperation() throws IOException {
         long directWrites = 0;
-        for (int variant = 0; variant < 12; variant++) {
+        for (int variant = 0; variant < 12; variant += LongRun.ENABLED ? 1 : 3) {
             boolean finished = false;
             for (int failAt = 1; !finished; failAt++) {
                 Run run = new Run(variant * 10_000L + failAt, 96 << 10);
@@ -392,7 +393,7 @@ class CrashTest {
                 directWrites += run.disk.directWriteCount();
             }
         }
-        assertThat(directWrites).isGreaterThan(500);
+        assertThat(directWrites).isGreaterThan(LongRun.ENABLED ? 500 : 166);
     }
 
     @Test
