@@ -102,28 +102,27 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- Plain and packed jars never meet: these tests have the plain client and no cluster, ... -->
+      <!-- Runs only tests that -Dtest names, with the plain client and no cluster: plain and packed jars never meet. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes>
-            <exclude>**/*$*</exclude>
-            <exclude>PublicApiTest</exclude>
+            <exclude>**/*</exclude>
           </excludes>
           <classpathDependencyExcludes>
             <exclude>io.argosy:argosy-test</exclude>
           </classpathDependencyExcludes>
         </configuration>
       </plugin>
-      <!-- ... and those have the packed jars that an application has. -->
+      <!-- Runs all tests with the packed jars that an application has. In one JVM, Spring warms up only once. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <includes>
             <include>**/*IT.java</include>
-            <include>PublicApiTest</include>
+            <include>**/*Test.java</include>
           </includes>
           <classpathDependencyExcludes>
             <exclude>io.argosy:argosy-client-plain</exclude>
