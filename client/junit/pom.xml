@@ -92,6 +92,9 @@
             <!-- Runs on the packed jars, below. -->
             <exclude>OrdersTest</exclude>
           </excludes>
+          <systemPropertyVariables>
+            <junit.jupiter.testclass.order.default>org.junit.jupiter.api.ClassOrderer$OrderAnnotation</junit.jupiter.testclass.order.default>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>

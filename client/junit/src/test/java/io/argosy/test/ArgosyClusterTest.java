@@ -33,10 +33,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** What a test can do with its cluster. */
 @ArgosyTest
+@Order(2)
 final class ArgosyClusterTest {
 
     private static final int KILL_COUNT = LongRun.ENABLED ? 20 : 2;

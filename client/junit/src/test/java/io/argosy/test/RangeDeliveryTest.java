@@ -26,12 +26,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The push consumer receives and acknowledges ranges, but each message still has its own outcome. */
 @ArgosyTest
+@Order(1) // Leaves its cluster unmodified, so ArgosyClusterTest reuses it.
 final class RangeDeliveryTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
