@@ -11,7 +11,6 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -61,9 +60,7 @@ class BrokerArchitectureTest {
             List.of(LOG_PACKAGES, STATE_PACKAGES, API_PACKAGES, LEADER_PACKAGES, PROTOCOL_PACKAGES, WIRING_PACKAGES);
 
     /** Not static, because this large graph would lengthen the garbage collection pauses of all later tests. */
-    private final JavaClasses production = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages(ROOT_PACKAGE);
+    private final JavaClasses production = new ClassFileImporter().importPath("target/classes/io/argosy/broker");
 
     @Test
     void noLayerDependsOnAHigherLayer() {
@@ -153,7 +150,7 @@ class BrokerArchitectureTest {
                         LogEntry.class,
                         RaftNode.class);
         rule.check(production);
-        rule.check(new ClassFileImporter().importPackagesOf(TextProtocol.class));
+        rule.check(new ClassFileImporter().importUrl(TextProtocol.class.getResource("")));
     }
 
     /** Kafka's messages and error codes stay in one package, and its library stays in the tests. */

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -43,6 +44,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A tenant's admin requests on topics of 25 MiB, in a broker group in which a single topic's share is 24 MiB. */
 class RefuseBacklogAdmissionTest {
@@ -53,6 +56,8 @@ class RefuseBacklogAdmissionTest {
     private static final String GROUP = "billing";
 
     private LocalCluster cluster;
+    private ClusterSettingsFixture clusterSettings;
+    private ClusterSettings.Builder settings;
     private ManagedChannel channel;
 
     @BeforeEach
@@ -61,7 +66,7 @@ class RefuseBacklogAdmissionTest {
         cluster =
                 LocalCluster.create(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, storage, new FileSystemDisk());
         await().until(() -> cluster.broker(1).leader().state().features().isOn(Feature.HISTORY_FILES));
-        ClusterSettings.Builder settings = AccessSettings.withUsers(
+        settings = AccessSettings.withUsers(
                 ClusterSecret.load(cluster.secretFile),
                 RpcAuthorizationMatrixTest.SECRET,
                 List.of(
@@ -72,7 +77,8 @@ class RefuseBacklogAdmissionTest {
                 settings.addGrants(grant(TENANT.name(), action, resource));
             }
         }
-        new ClusterSettingsFixture(cluster).replace(settings.build());
+        clusterSettings = new ClusterSettingsFixture(cluster);
+        clusterSettings.replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())
                 .usePlaintext()
@@ -88,7 +94,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void switchToRefusePolicyIsRejectedWhileTheBacklogIsTooLarge() throws IOException {
+    void switchToRefusePolicyIsRejectedWhileTheBacklogIsTooLarge() throws Exception {
         createBacklog("changed");
         assertAccepted(seekAs(TENANT, seekRequest("changed", 0)));
 
@@ -104,7 +110,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void oversizedTopicIsNeitherKeptForeverNorUndeleted() throws IOException {
+    void oversizedTopicIsNeitherKeptForeverNorUndeleted() throws Exception {
         createBacklog("kept");
         assertAccepted(seekAs(TENANT, seekRequest("kept", 20)));
         var forever =
@@ -133,7 +139,8 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void topicThatHasBeenReadIsReportedOnlyAsARiskToItsRetention() throws IOException {
+    @Execution(ExecutionMode.CONCURRENT)
+    void topicThatHasBeenReadIsReportedOnlyAsARiskToItsRetention() throws Exception {
         createBacklog("read");
         assertAccepted(seekAs(TENANT, seekRequest("read", 0)));
         var figures = ListGroupsRequest.newBuilder().setFigures(true).build();
@@ -164,7 +171,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void offsetRewindThatCreatesAnOversizedBacklogIsRejected() throws IOException {
+    void offsetRewindThatCreatesAnOversizedBacklogIsRejected() throws Exception {
         createBacklog("reset");
         assertAccepted(seekAs(TENANT, seekRequest("reset", 20)));
         assertAccepted(alterTopicAs(TENANT, switchToRefusePolicyRequest("reset")));
@@ -186,7 +193,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void oversizedBacklogPreventsReducingReservedSpaceAndUndeletingTheTopic() throws IOException {
+    void oversizedBacklogPreventsReducingReservedSpaceAndUndeletingTheTopic() throws Exception {
         createBacklog("restored");
         assertAccepted(alterTopicAs(
                 TestUser.SUPERUSER, switchToRefusePolicyRequest("restored").setReserveBytes(2 << 20)));
@@ -208,7 +215,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void dryRunIncludesBacklogsOfEarlierChangesInTheRequest() throws IOException {
+    void dryRunIncludesBacklogsOfEarlierChangesInTheRequest() throws Exception {
         createBacklog("first", 14);
         createBacklog("second", 9);
 
@@ -243,18 +250,21 @@ class RefuseBacklogAdmissionTest {
     }
 
     /** Sends 20 messages of 1.25 MiB to one queue. */
-    private void createBacklog(String topic) throws IOException {
+    private void createBacklog(String topic) throws Exception {
         createBacklog(topic, 20);
     }
 
-    private void createBacklog(String topic, int messages) throws IOException {
-        try (RemotingSocket producer = connect(TestUser.SUPERUSER)) {
+    /** Disables access control meanwhile, because signing and verifying the bodies would take most of the time. */
+    private void createBacklog(String topic, int messages) throws Exception {
+        clusterSettings.replace(settings.setAccess(AccessMode.ACCESS_MODE_OFF).build());
+        try (var producer = new RemotingSocket(cluster.broker(1).clientAddress().port(), "", "")) {
             for (int i = 0; i < messages; i++) {
                 var response =
                         producer.call(SEND_CODE, sendRequestFields(topic, "queueId", "0"), "x".repeat(1280 << 10));
                 assertThat(response.code()).as(response.remark()).isZero();
             }
         }
+        clusterSettings.replace(settings.setAccess(AccessMode.ACCESS_MODE_ON).build());
     }
 
     private RemotingSocket connect(TestUser who) throws IOException {

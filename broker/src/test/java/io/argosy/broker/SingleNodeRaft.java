@@ -387,11 +387,13 @@ public final class SingleNodeRaft implements RaftNode {
                 List<SegmentSummary> segments = new ArrayList<>();
                 long first = firstIndex;
                 long bytes = 0;
+                Long end = segmentEnds.ceiling(first);
                 for (LogEntry entry : entries) {
                     bytes += entry.frameBytes();
-                    if (segmentEnds.contains(entry.index())) {
+                    if (end != null && entry.index() == end) {
                         segments.add(new SegmentSummary(first, entry.index(), bytes));
                         first = entry.index() + 1;
+                        end = segmentEnds.ceiling(first);
                         bytes = 0;
                     }
                 }

@@ -161,8 +161,9 @@ class CompactionTest extends HistoryFixture {
         for (int hour = 0; hour < 60; hour++) {
             send("gone" + hour, "last=" + hour);
             settleAfter(HOUR);
+            List<String> records = records();
             for (int young = Math.max(0, hour - 23); young <= hour; young++) {
-                assertThat(records()).contains(2 * young + ":gone" + young);
+                assertThat(records).contains(2 * young + ":gone" + young);
             }
         }
 
@@ -241,8 +242,8 @@ class CompactionTest extends HistoryFixture {
         settleAfter(DAY);
 
         for (int queueId = 0; queueId < 3; queueId++) {
-            assertThat(records(queueId))
-                    .containsExactlyInAnyOrderElementsOf(expected.get(queueId).values());
+            assertThat(records(queueId).stream().sorted().toList())
+                    .isEqualTo(expected.get(queueId).values().stream().sorted().toList());
         }
         assertThat(leader.queues.trimIndex()).isGreaterThan(300);
         assertThat(retainedBytes()).isLessThan(6200 * 50);

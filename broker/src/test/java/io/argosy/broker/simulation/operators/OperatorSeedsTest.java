@@ -110,17 +110,17 @@ class OperatorSeedsTest {
 
     @Test
     void detectsHandOverToAStandbyThatReadsAnotherStore() {
-        assertBugDetected(PlantedBug.MARK_IS_IGNORED, "the hand-over went to another store");
+        assertBugDetected(PlantedBug.MARK_IS_IGNORED, "the hand-over went to another store", 15);
     }
 
     @Test
     void detectsPromotionTimestampFromOneSkewedClock() {
-        assertBugDetected(PlantedBug.LOCAL_CLOCK_DATES_PROMOTION, "a wrong clock has misdated the entries");
+        assertBugDetected(PlantedBug.LOCAL_CLOCK_DATES_PROMOTION, "a wrong clock has misdated the entries", 3);
     }
 
     @Test
     void detectsCancelledHandOverThatLeavesTwoPrimaries() {
-        assertBugDetected(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over");
+        assertBugDetected(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over", 4);
     }
 
     @Test
@@ -131,8 +131,10 @@ class OperatorSeedsTest {
         assertBugDetected(PlantedBug.RESTORE_ENDS_A_SECOND_LATE, "the restore does not end at");
     }
 
-    private void assertBugDetected(PlantedBug bug, String violation) {
-        OptionalLong found = LongStream.rangeClosed(1, SEEDS_TO_SEARCH_MAX)
+    /** @param likelySeeds seeds that have detected the bug before, which are tried first */
+    private void assertBugDetected(PlantedBug bug, String violation, long... likelySeeds) {
+        OptionalLong found = LongStream.concat(
+                        LongStream.of(likelySeeds), LongStream.rangeClosed(1, SEEDS_TO_SEARCH_MAX))
                 .filter(seed -> Simulation.run(seed, bug, directory)
                         .failure()
                         .filter(failure -> failure instanceof Rule.Violation
