@@ -106,12 +106,13 @@ final class CompactedTopicClusterTest {
         CreateTopicRequest.Builder topic = BrokerFixtures.compactedTopicRequest(TOPIC, QUEUES);
         topic.getCompactionBuilder().setMinLagMillis(Duration.ofHours(1).toMillis());
         create(topic);
+        int keys = LongRun.ENABLED ? 500 : 150;
         for (String codec : List.of("none", "lz4")) {
-            sendWithKafka(1000, 500, 10, codec);
-            sendWithArgosy(1000, 500);
+            sendWithKafka(2 * keys, keys, 10, codec);
+            sendWithArgosy(2 * keys, keys);
         }
-        sendWithKafka(200, 500, 10, "gzip");
-        assertThat(readWithArgosyPull(ALL_TAGS)).hasSize(4200);
+        sendWithKafka(200, keys, 10, "gzip");
+        assertThat(readWithArgosyPull(ALL_TAGS)).hasSize(8 * keys + 200);
 
         cluster.advanceTime(Duration.ofHours(3));
 

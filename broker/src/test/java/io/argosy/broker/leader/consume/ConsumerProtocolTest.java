@@ -20,6 +20,7 @@ import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.MemberState.Partition;
 import io.argosy.wire.route.HistoryTerms;
+import io.argosy.wire.testing.LongRun;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +29,11 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.rocketmq.client.java.impl.Client;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class ConsumerProtocolTest extends ConsumerProtocolFixture {
 
@@ -374,8 +376,12 @@ class ConsumerProtocolTest extends ConsumerProtocolFixture {
         assertThat(committed().orElseThrow().offset()).isEqualTo(3);
     }
 
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, LongRun.ENABLED ? 3 : 1);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
     void noPartitionHasTwoOwnersWhateverIsLost(long seed) {
         Random random = new Random(seed);
         createTopic("wide", 11);

@@ -467,7 +467,7 @@ class HistoryRetentionTest extends HistoryFixture {
     }
 
     static LongStream trafficSeeds() {
-        return LongStream.rangeClosed(1, LongRun.ENABLED ? 6 : 2);
+        return LongStream.rangeClosed(1, LongRun.ENABLED ? 6 : 1);
     }
 
     @ParameterizedTest

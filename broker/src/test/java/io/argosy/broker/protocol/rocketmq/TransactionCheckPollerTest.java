@@ -12,6 +12,7 @@ import io.argosy.proto.v2.Publishing;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The delivery of a leader's transaction checks to a producer that is connected to a replica. */
 class TransactionCheckPollerTest {
 
-    private static final int CHECK_COUNT = 20_000;
+    private static final int CHECK_COUNT = LongRun.ENABLED ? 20_000 : 4_000;
     private static final int CHECKS_PER_POLL = 1000;
 
     /** Has many checks, and offers each until a replica reports its delivery, as the leader does. */

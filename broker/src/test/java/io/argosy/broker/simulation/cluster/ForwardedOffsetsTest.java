@@ -20,6 +20,7 @@ import io.argosy.broker.state.group.MemberState;
 import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
+import io.argosy.wire.testing.LongRun;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -317,10 +318,13 @@ final class ForwardedOffsetsTest {
 
     @Test
     void hostLearnsAllMembersAlthoughTheirSubscriptionsExceedABatch() {
-        List<String> topics =
-                IntStream.range(0, 100).mapToObj(i -> "t".repeat(110) + i).toList();
+        // 7,000 subscriptions exceed a batch. Each join sends all members again, so fewer members are faster.
+        int members = LongRun.ENABLED ? 70 : 20;
+        List<String> topics = IntStream.range(0, 7000 / members)
+                .mapToObj(i -> "t".repeat(110) + i)
+                .toList();
         createAtHost(topics);
-        List<String> names = IntStream.range(0, 70).mapToObj(i -> "m" + i).toList();
+        List<String> names = IntStream.range(0, members).mapToObj(i -> "m" + i).toList();
         for (String name : names) {
             var member = new SimulatedConsumer("remote", first);
             member.name = name;

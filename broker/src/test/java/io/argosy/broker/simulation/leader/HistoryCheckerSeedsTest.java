@@ -76,6 +76,10 @@ class HistoryCheckerSeedsTest {
         }
         Map<Script.Scenario, Long> lastSeeds = new EnumMap<>(Script.Scenario.class);
         seeds.forEach(seed -> lastSeeds.put(Script.Scenario.of(seed), seed));
+        if (first == 1) {
+            // KafkaTransactionThemeTest already checks two fixed seeds of this scenario.
+            lastSeeds.remove(Script.Scenario.KAFKA_TRANSACTIONS);
+        }
         return LongStream.concat(
                 lastSeeds.values().stream().mapToLong(Long::longValue), LongStream.of(KAFKA_RESTORE_SEED));
     }
