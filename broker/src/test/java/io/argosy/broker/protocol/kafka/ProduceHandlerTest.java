@@ -380,7 +380,7 @@ class ProduceHandlerTest {
         topic.setPartitionData(Collections.nCopies(100, topic.partitionData().get(0)));
 
         var response = CompletableFuture.supplyAsync(() -> send(request.setTimeoutMs(0)), Background.THREADS);
-        await().until(() -> {
+        await().pollInterval(Duration.ofMillis(5)).until(() -> {
             timers.advance(Duration.ofMillis(50));
             return response.isDone();
         });

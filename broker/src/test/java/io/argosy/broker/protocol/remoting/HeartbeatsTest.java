@@ -46,6 +46,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -174,6 +176,7 @@ class HeartbeatsTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void heartbeatIsAnsweredWithoutALeaderAndTheConsumerJoinsAfterTheElection() throws Exception {
         try (TestRemotingServer.Client client = server.connect()) {
             assertThat(heartbeat(client, consumerJson("electing", "t", "a = 1")).code())

@@ -30,6 +30,8 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Responses to remoting clients: the replica to ask next, and small gRPC messages that grow when converted. */
 class RemotingResponsesTest {
@@ -176,6 +178,7 @@ class RemotingResponsesTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void handlerThatIsNotReadyReportsWhatItWaitsFor() throws Exception {
         server.closedReason = Optional.of("an upgrade is in progress");
         try (TestRemotingServer.Client client = server.connect()) {

@@ -27,6 +27,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Clients of a follower: what they do not read counts at the leader too. */
 final class RelayedResponsesTest {
@@ -107,6 +109,7 @@ final class RelayedResponsesTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void leaderReturnsTheLongPollOfAnUnresponsiveFollowerWhichForwardsItAgain() throws Exception {
         FakeReplica leader = group.replica(2);
         leader.setBehavior(FakeReplica.Behavior.STALL);

@@ -26,6 +26,8 @@ import org.apache.rocketmq.client.apis.producer.SendReceipt;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -75,6 +77,7 @@ final class RocketMqJavaClientTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void pushConsumerGetsMessages() throws Exception {
         group.elect(1);
         java.util.Set<String> received = ConcurrentHashMap.newKeySet();
