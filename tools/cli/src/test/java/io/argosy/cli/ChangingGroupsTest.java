@@ -1,9 +1,10 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CliExitCodes;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ final class ChangingGroupsTest extends GrowingCluster {
     }
 
     private void awaitFieldInBrokerGroup(String group, String line, String field, String value) {
-        await().untilAsserted(() -> assertThat(runForJsonField(line + " --broker-group " + group, field))
+        awaitCommand().untilAsserted(() -> assertThat(runForJsonField(line + " --broker-group " + group, field))
                 .isEqualTo(value));
     }
 
@@ -100,11 +101,15 @@ final class ChangingGroupsTest extends GrowingCluster {
         }
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "8");
         start(3);
-        await().untilAsserted(
+        if (!LongRun.ENABLED) {
+            // At this level, g3 cannot copy settings. Without a topic, it waits 10 s for them before it registers.
+            awaitCommand().untilAsserted(() -> runOk("g3", "topic create first --if-not-exists --broker-group g3"));
+        }
+        awaitCommand().untilAsserted(
                         () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 8"));
 
         for (String kind : List.of("topic", "group")) {
-            await().untilAsserted(() -> runForJson(kind + " create taken --broker-group g3"));
+            awaitCommand().untilAsserted(() -> runForJson(kind + " create taken --broker-group g3"));
             assertFails(
                     CliExitCodes.REJECTED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
             runForJson(kind + " describe taken --broker-group g3");
@@ -112,7 +117,7 @@ final class ChangingGroupsTest extends GrowingCluster {
                     .contains("taken");
         }
 
-        await().untilAsserted(() -> runForJson("raft features --raise --broker-group g3"));
+        awaitCommand().untilAsserted(() -> runForJson("raft features --raise --broker-group g3"));
         awaitAllLeaders();
         runForJson("topic undelete taken --replace");
         assertThat(deletedResourceIds("topic", "taken", "g3")).hasSize(1);
@@ -135,7 +140,7 @@ final class ChangingGroupsTest extends GrowingCluster {
 
         // A new broker group rejects anonymous clients even before it has copied the settings.
         start(4);
-        await().until(() -> run("topic create late --broker-group g4").exitCode() == CliExitCodes.OK);
+        awaitCommand().until(() -> run("topic create late --broker-group g4").exitCode() == CliExitCodes.OK);
         run("produce late -m a").assertErrContains("it sends no access key");
 
         kill("g1", "g2");

@@ -1,7 +1,7 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static java.util.Objects.requireNonNull;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.broker.Broker;
@@ -84,9 +84,14 @@ abstract class GrowingCluster {
     /** Waits until each broker group knows the leaders of all broker groups. */
     final void awaitAllLeaders() {
         TestClusters.awaitReady(brokers.values(), namesrv);
-        brokers.keySet()
-                .forEach(group -> await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                        .until(() -> groupsWithLeaderKnownTo(group).equals(brokers.keySet())));
+        brokers.keySet().forEach(this::awaitLeadersKnownTo);
+    }
+
+    /** Waits until a broker group knows the leaders of exactly the running broker groups. */
+    private void awaitLeadersKnownTo(String group) {
+        awaitCommand()
+                .ignoreExceptionsInstanceOf(ArgosyException.class)
+                .until(() -> groupsWithLeaderKnownTo(group).equals(brokers.keySet()));
     }
 
     private Set<String> groupsWithLeaderKnownTo(String group) {
@@ -105,8 +110,7 @@ abstract class GrowingCluster {
     /** Kills a broker group, and waits until the broker group {@code witness} has noticed. */
     final void kill(String group, String witness) {
         requireNonNull(brokers.remove(group)).kill();
-        await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                .until(() -> groupsWithLeaderKnownTo(witness).equals(brokers.keySet()));
+        awaitLeadersKnownTo(witness);
     }
 
     @AfterAll

@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -122,7 +123,7 @@ final class RedriveCommandTest extends GrowingCluster {
     void redriveToASingleConsumerGroupIsRejectedAtAnOlderFeatureLevel() throws Exception {
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "11");
         start(3);
-        await().untilAsserted(
+        awaitCommand().untilAsserted(
                         () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 11"));
         await().untilAsserted(() -> runForJson("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
         runOk("g3", "produce parcels -m body");

@@ -26,6 +26,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.UnaryOperator;
+import org.awaitility.core.ConditionFactory;
 
 /** Starts the clusters that tests run in their own JVM, on claimed ports and with relaxed timing. */
 public final class TestClusters {
@@ -106,6 +107,11 @@ public final class TestClusters {
                 ? timing
                 : new RaftConfig.ElectionTiming(
                         timing.tick(), Duration.ofMillis(150), timing.electionMin(), timing.electionMax());
+    }
+
+    /** Starts a wait that polls rarely, because each command builds its model and opens new TLS connections. */
+    public static ConditionFactory awaitCommand() {
+        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(250));
     }
 
     /** Waits until servers that a test started itself pass {@link ClusterReadiness}. */

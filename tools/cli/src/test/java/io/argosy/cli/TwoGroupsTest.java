@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static io.argosy.cli.TestClusters.simpleConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +16,7 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.wire.testing.Background;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +38,7 @@ final class TwoGroupsTest extends GrowingCluster {
     /** Routes reach the other broker groups with a delay, and commands wait only briefly for that. */
     private void awaitRoutes(String topic) {
         for (String group : brokers.keySet()) {
-            await().ignoreExceptionsInstanceOf(ArgosyException.class)
+            awaitCommand().ignoreExceptionsInstanceOf(ArgosyException.class)
                     .untilAsserted(() -> assertThat(queueCountsAt(group, topic)).isEqualTo(sumQueueField(topic, "")));
         }
     }
@@ -327,9 +329,10 @@ final class TwoGroupsTest extends GrowingCluster {
                 CompletableFuture.supplyAsync(() -> run("topic spread growing"), Background.THREADS);
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
-            do {
+            await().pollInterval(Duration.ofMillis(LongRun.ENABLED ? 0 : 10)).until(() -> {
                 var unused = producer.send(Message.of("growing", new byte[100]));
-            } while (!spread.isDone());
+                return spread.isDone();
+            });
         }
         spread.get().assertSucceeded();
         produceToAllBrokerGroups("growing");

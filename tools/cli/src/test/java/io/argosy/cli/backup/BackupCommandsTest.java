@@ -1,7 +1,7 @@
 package io.argosy.cli.backup;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
@@ -40,9 +40,10 @@ final class BackupCommandsTest extends ClusterPerClass {
     }
 
     private void awaitStates(String... states) {
-        await().untilAsserted(() -> assertThat(status().findValuesAsText("state"))
-                .as("%s", status())
-                .containsExactly(states));
+        awaitCommand().untilAsserted(() -> {
+            JsonNode status = status();
+            assertThat(status.findValuesAsText("state")).as("%s", status).containsExactly(states);
+        });
     }
 
     private Archive archive() {
@@ -50,7 +51,7 @@ final class BackupCommandsTest extends ClusterPerClass {
     }
 
     private void expectResetRejected(String reason) {
-        await().untilAsserted(() -> run("backup reset --broker-group g1 --yes").assertErrContains(reason));
+        awaitCommand().untilAsserted(() -> run("backup reset --broker-group g1 --yes").assertErrContains(reason));
     }
 
     private String leaderMetrics() throws IOException {
@@ -140,7 +141,7 @@ final class BackupCommandsTest extends ClusterPerClass {
         expectResetRejected("every replica must check the store");
         cluster.replicas().start(cluster.replicas().dead().get(0));
         expectResetRejected("add --accept-two-primaries");
-        await().untilAsserted(() -> runOk("backup reset --broker-group g1 --yes --accept-two-primaries"));
+        awaitCommand().untilAsserted(() -> runOk("backup reset --broker-group g1 --yes --accept-two-primaries"));
         awaitStates("archiving", "archiving");
         runOk("consume orders --group billing --count 2").assertOutContains("first", "second");
 

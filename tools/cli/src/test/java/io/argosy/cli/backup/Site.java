@@ -1,5 +1,6 @@
 package io.argosy.cli.backup;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -130,7 +131,7 @@ final class Site implements AutoCloseable {
                         .until(() -> broker(id).node().bootstrap().join() != null));
         awaitReady();
         runOk("backup enable");
-        await().untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
+        awaitCommand().untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
         return this;
     }
 
@@ -220,7 +221,7 @@ final class Site implements AutoCloseable {
                     .mapToLong(broker -> broker.node().status().appliedIndex())
                     .max()
                     .orElseThrow();
-            await().untilAsserted(() -> assertThat(backupStatuses())
+            awaitCommand().untilAsserted(() -> assertThat(backupStatuses())
                     .anyMatch(now -> now.get("brokerGroup").asText().equals(group)
                             && now.get("archivedIndex").asLong() >= appliedIndex));
         }
@@ -233,7 +234,7 @@ final class Site implements AutoCloseable {
 
     /** Waits until the backup of the first broker group has the given state. */
     void awaitBackupState(String state) {
-        await().untilAsserted(() ->
+        awaitCommand().untilAsserted(() ->
                 assertThat(backupStatuses().at("/0/state").asText()).isEqualTo(state));
     }
 
@@ -245,7 +246,7 @@ final class Site implements AutoCloseable {
     /** Waits until all started replicas report the state of a restore, and returns their rows. */
     List<JsonNode> awaitRestores(String state) {
         List<JsonNode> rows = new ArrayList<>();
-        await().untilAsserted(() -> {
+        awaitCommand().untilAsserted(() -> {
             rows.clear();
             restoreStatuses().forEach(rows::add);
             rows.removeIf(row -> row.get("state").asText().equals("unreachable"));

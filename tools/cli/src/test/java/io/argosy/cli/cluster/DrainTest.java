@@ -15,6 +15,7 @@ import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
 import io.argosy.wire.testing.Background;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ final class DrainTest {
 
     private static final int TIMED_DRAINS = Integer.getInteger("argosy.drains", 0);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration SEND_PAUSE = Duration.ofMillis(LongRun.ENABLED || TIMED_DRAINS > 0 ? 10 : 40);
 
     /** Returns the statuses of all replicas. Replica 1 is the leader. */
     private static List<DescribeReplicaResponse> replicaStatuses(int voters, int... lagging) {
@@ -89,7 +91,7 @@ final class DrainTest {
             AtomicBoolean finished = new AtomicBoolean();
             AtomicLong sent = new AtomicLong();
             CompletableFuture<Void> load = CompletableFuture.runAsync(
-                    () -> await().forever().pollInterval(Duration.ofMillis(10)).until(() -> {
+                    () -> await().forever().pollInterval(SEND_PAUSE).until(() -> {
                         producer.send(Message.of("orders", new byte[100]));
                         sent.incrementAndGet();
                         return finished.get();

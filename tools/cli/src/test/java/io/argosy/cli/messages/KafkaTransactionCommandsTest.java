@@ -47,6 +47,8 @@ final class KafkaTransactionCommandsTest extends ClusterPerClass {
             assertThat(listed.get("timeoutMillis").asLong()).isEqualTo(600_000);
             runOk("txn list").assertOutContains(ID, "invoices", "10m");
             assertThat(run("txn list --parked -o json").items()).isEmpty();
+            // A transaction is reported once it has been open for 5 s.
+            cluster.replicas().advanceTime(Duration.ofSeconds(5));
             await().atMost(TestClusters.TIMEOUT)
                     .untilAsserted(() -> run("group explain audit --for=1ms")
                             .assertOutContains(

@@ -1,5 +1,6 @@
 package io.argosy.cli.users;
 
+import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -105,7 +106,7 @@ final class ReserveCommandsTest extends ClusterPerClass {
         runOk("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
                 .assertErrContains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
         runOk("produce ledger --count 1 --size 9KiB");
-        await().untilAsserted(() -> run("cluster status")
+        awaitCommand().untilAsserted(() -> run("cluster status")
                 .assertOutContains("topic ledger will reject new messages when its reserve is full"));
         runOk("produce ledger --count 1 --size 1KiB");
 
