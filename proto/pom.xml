@@ -97,6 +97,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
+          <!-- Without variable names, the generated classes are smaller and are shaded faster. -->
+          <debuglevel>source,lines</debuglevel>
+          <parameters>false</parameters>
           <failOnWarning>false</failOnWarning>
           <compilerArgs combine.self="override">
             <arg>-Xlint:none</arg>
