@@ -234,7 +234,8 @@ build_if_needed() {
   cd "$root"
   . scripts/toolchain.sh
   . scripts/build.sh
-  if argosy_is_built; then build_class_archive; else ensure_toolchain; build_argosy; fi
+  argosy_is_built || { ensure_toolchain; build_jars; }
+  has_archive_option || build_class_archive
 }
 
 port_is_in_use() { true 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$1"; }

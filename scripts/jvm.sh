@@ -141,13 +141,18 @@ jvm_flags() {
   esac
 }
 
+# The operator's own archive options replace Argosy's class archive, because Java 25 does not start with both.
+has_archive_option() {
+  case "${JAVA_OPTS:-} ${ARGOSY_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" in
+    *-Xshare* | *SharedArchiveFile* | *ArchiveClassesAtExit* | *-XX:AOT*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
 # class_archive DIR, after find_java: prints the flag for the class archive in DIR if it matches this JVM build. An
 # archive from another build would also disable the JVM's default archive.
 class_archive() {
-  # Java 25 does not start with conflicting archive options.
-  case "${JAVA_OPTS:-} ${ARGOSY_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" in
-    *-Xshare* | *SharedArchiveFile* | *ArchiveClassesAtExit* | *-XX:AOT*) return 0 ;;
-  esac
+  ! has_archive_option || return 0
   if [ -f "$1/classes.jsa" ] && grep -qF "(build $java_build)" "$1/classes.made-by" 2>/dev/null; then
     if archive_has_profiles; then echo "-XX:AOTCache=$1/classes.jsa"; else echo "-XX:SharedArchiveFile=$1/classes.jsa"; fi
   fi

@@ -3,6 +3,12 @@
 # The running parts and their start times, by process group.
 running_parts=() start_times=()
 
+# Otherwise the first cluster would create the class archive, within the time limit of its start.
+create_class_archive() {
+  scripts/class-archive.sh >"$logs/class-archive.log" 2>&1 </dev/null &
+  wait $! || { failed+=" class-archive"; print_status "class-archive: FAILED; see $logs/class-archive.log"; }
+}
+
 run_parts() {
   local name parallel='' alone=''
   for name in ${part:-$(list_parts)}; do
@@ -15,7 +21,7 @@ run_parts() {
     fi
   done
   for name in $parallel $alone; do
-    if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; break; fi
+    if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive; break; fi
   done
   for name in $alone; do start_part "$name"; await_fewer_parts_than 1; done
   for name in $parallel; do

@@ -112,10 +112,11 @@ run_with_launcher() {
 
 # run_with_maven MODULE: for the tests that need the shaded jars or an annotation processor.
 run_with_maven() {
-  local selected unit packaged
+  local selected unit packaged pattern=$needs_shaded_jars
+  [ "$1" != client/spring ] || pattern=.
   selected=$(grep "^$1 " <<<"$tests" | cut -d ' ' -f 2- | sed 's/ $//; s/ /#/')
-  unit=$(grep -vE "$needs_shaded_jars" <<<"$selected" | paste -sd , -)
-  packaged=$(grep -E "$needs_shaded_jars" <<<"$selected" | paste -sd , -)
+  unit=$(grep -vE "$pattern" <<<"$selected" | paste -sd , -)
+  packaged=$(grep -E "$pattern" <<<"$selected" | paste -sd , -)
   echo "==> running the tests of $1 with Maven"
   rm -rf "$1"/target/*-reports
   mvn -B -q -pl "$1" -am verify "-Dtest=${unit:-none}" "-Dit.test=${packaged:-none}" "${properties[@]}" \
@@ -132,7 +133,7 @@ for module in $modules; do
   if grep -q "^$module .*IT " <<<"$tests"; then
     . scripts/build.sh
     { argosy_is_built && [ -d chaos-tests/target/classic-clients ]; } || run_maven -Pcompiled -pl chaos-tests pre-integration-test
-    build_class_archive
+    [[ ${properties[*]} != *-Dargosy.long=true* ]] || build_class_archive
   fi
   run_with_launcher "$module" || status=1
 done

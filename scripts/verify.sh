@@ -169,12 +169,6 @@ suite() {
   run_tests "$1" "${skipped[@]}" "-Dargosy.permits=$PWD/$logs/permits"
 }
 
-# Otherwise the first cluster would create the class archive, within the time limit of its start.
-create_class_archive() {
-  scripts/class-archive.sh >"$logs/class-archive.log" 2>&1 </dev/null ||
-    print_status "servers start without a class archive; see $logs/class-archive.log"
-}
-
 failed=''
 
 # has_passed STAGE: prints the errors of a finished stage if it has failed.
@@ -215,8 +209,8 @@ run_ordinary_tests() {
   print_status "testing"
   suite server-tests servers &
   niceness=4 suite embedded-tests embedded &
-  niceness=6 suite unit-tests unit &
-  { create_class_archive; niceness=4 suite process-tests processes; } &
+  niceness=5 suite unit-tests unit &
+  niceness=5 suite process-tests processes &
   await unit-tests server-tests embedded-tests process-tests
   report report || failed+=" report"
 }

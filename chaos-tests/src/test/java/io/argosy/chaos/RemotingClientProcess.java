@@ -292,6 +292,10 @@ final class RemotingClientProcess implements AutoCloseable {
         request("set", "set", group, String.join("\t", settings));
     }
 
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
     void kill() {
         process.destroyForcibly();
         process.onExit().join();

@@ -40,9 +40,8 @@ class RollingRestartIT {
         cluster.runCli("topic", "create", FIFO_TOPIC, "--type", "fifo");
         String[] settings = {"pause=" + SEND_PAUSE_MILLIS, "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
         try (RemotingClientProcess steady = cluster.reusedRemotingClient("4.9.8");
-                RemotingClientProcess rare = LongRun.ENABLED
-                        ? RemotingClientProcess.start("5.3.3", replicaEndpoints(cluster))
-                        : steady;
+                RemotingClientProcess rare =
+                        LongRun.ENABLED ? RemotingClientProcess.start("5.3.3", replicaEndpoints(cluster)) : steady;
                 Producer grpc =
                         TestCluster.grpcClient(cluster.endpoints(), false).producer(TOPIC, FIFO_TOPIC);
                 SteadyLoad argosy = new SteadyLoad(cluster, TOPIC)) {

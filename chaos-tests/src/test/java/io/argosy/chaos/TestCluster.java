@@ -72,8 +72,10 @@ final class TestCluster extends ProcessCluster {
 
     static Map<String, String> withTestDefaults(Map<String, String> environment) {
         Map<String, String> settings = new HashMap<>(environment);
-        settings.putIfAbsent("ARGOSY_JAVA_OPTS", String.join(" ", JVM_FLAGS));
-        settings.putIfAbsent("JAVA_OPTS", String.join(" ", JVM_FLAGS));
+        // With -Xshare, cluster.sh builds no class archive. The ordinary run has too few starts to gain from one.
+        String options = String.join(" ", JVM_FLAGS) + (LongRun.ENABLED ? "" : " -Xshare:auto");
+        settings.putIfAbsent("ARGOSY_JAVA_OPTS", options);
+        settings.putIfAbsent("JAVA_OPTS", options);
         if (!LongRun.PRODUCTION_HEARTBEATS) {
             // The default intervals double the CPU use of an idle replica.
             settings.putIfAbsent("ARGOSY_RAFT_HEARTBEAT", "200ms");
@@ -281,6 +283,7 @@ final class TestCluster extends ProcessCluster {
      * after use, but do not kill it. A group keeps its settings, so configure only groups that no other test uses.
      */
     RemotingClientProcess reusedRemotingClient(String version) {
+        remotingClientsByVersion.values().removeIf(client -> !client.isAlive());
         return remotingClientsByVersion.computeIfAbsent(
                 version, key -> RemotingClientProcess.startReusable(version, endpoints()));
     }
