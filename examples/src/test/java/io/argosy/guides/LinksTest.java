@@ -96,7 +96,8 @@ final class LinksTest {
     private boolean exists(Path from, String link) throws IOException {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]);
-        return Files.exists(target) && (parts.length == 1 || anchors(target.normalize()).contains(parts[1]));
+        return Files.exists(target)
+                && (parts.length == 1 || anchors(target.normalize()).contains(parts[1]));
     }
 
     /** Derives anchors from headings as GitHub does, including the numbers of repeated headings. */

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The push consumer receives and acknowledges ranges, but each message still has its own outcome. */
 @ArgosyTest
-@Order(1) // Leaves its cluster unmodified, so ArgosyClusterTest reuses it.
+@Order(1) // Leaves its cluster unmodified, so ArgosyClusterTest can reuse it in the same JVM.
 final class RangeDeliveryTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

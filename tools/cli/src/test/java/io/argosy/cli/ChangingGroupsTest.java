@@ -4,7 +4,6 @@ import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
-import io.argosy.wire.testing.LongRun;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
@@ -68,8 +67,9 @@ final class ChangingGroupsTest extends GrowingCluster {
     }
 
     private void awaitFieldInBrokerGroup(String group, String line, String field, String value) {
-        awaitCommand().untilAsserted(() -> assertThat(runForJsonField(line + " --broker-group " + group, field))
-                .isEqualTo(value));
+        awaitCommand()
+                .untilAsserted(() -> assertThat(runForJsonField(line + " --broker-group " + group, field))
+                        .isEqualTo(value));
     }
 
     @Test
@@ -101,11 +101,8 @@ final class ChangingGroupsTest extends GrowingCluster {
         }
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "8");
         start(3);
-        if (!LongRun.ENABLED) {
-            // At this level, g3 cannot copy settings. Without a topic, it waits 10 s for them before it registers.
-            awaitCommand().untilAsserted(() -> runOk("g3", "topic create first --if-not-exists --broker-group g3"));
-        }
-        awaitCommand().untilAsserted(
+        awaitCommand()
+                .untilAsserted(
                         () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 8"));
 
         for (String kind : List.of("topic", "group")) {

@@ -123,7 +123,8 @@ final class RedriveCommandTest extends GrowingCluster {
     void redriveToASingleConsumerGroupIsRejectedAtAnOlderFeatureLevel() throws Exception {
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "11");
         start(3);
-        awaitCommand().untilAsserted(
+        awaitCommand()
+                .untilAsserted(
                         () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 11"));
         await().untilAsserted(() -> runForJson("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
         runOk("g3", "produce parcels -m body");

@@ -38,7 +38,8 @@ final class TwoGroupsTest extends GrowingCluster {
     /** Routes reach the other broker groups with a delay, and commands wait only briefly for that. */
     private void awaitRoutes(String topic) {
         for (String group : brokers.keySet()) {
-            awaitCommand().ignoreExceptionsInstanceOf(ArgosyException.class)
+            awaitCommand()
+                    .ignoreExceptionsInstanceOf(ArgosyException.class)
                     .untilAsserted(() -> assertThat(queueCountsAt(group, topic)).isEqualTo(sumQueueField(topic, "")));
         }
     }

@@ -51,7 +51,8 @@ final class BackupCommandsTest extends ClusterPerClass {
     }
 
     private void expectResetRejected(String reason) {
-        awaitCommand().untilAsserted(() -> run("backup reset --broker-group g1 --yes").assertErrContains(reason));
+        awaitCommand()
+                .untilAsserted(() -> run("backup reset --broker-group g1 --yes").assertErrContains(reason));
     }
 
     private String leaderMetrics() throws IOException {

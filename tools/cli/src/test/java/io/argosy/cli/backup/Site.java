@@ -131,7 +131,8 @@ final class Site implements AutoCloseable {
                         .until(() -> broker(id).node().bootstrap().join() != null));
         awaitReady();
         runOk("backup enable");
-        awaitCommand().untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
+        awaitCommand()
+                .untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
         return this;
     }
 
@@ -221,9 +222,10 @@ final class Site implements AutoCloseable {
                     .mapToLong(broker -> broker.node().status().appliedIndex())
                     .max()
                     .orElseThrow();
-            awaitCommand().untilAsserted(() -> assertThat(backupStatuses())
-                    .anyMatch(now -> now.get("brokerGroup").asText().equals(group)
-                            && now.get("archivedIndex").asLong() >= appliedIndex));
+            awaitCommand()
+                    .untilAsserted(() -> assertThat(backupStatuses())
+                            .anyMatch(now -> now.get("brokerGroup").asText().equals(group)
+                                    && now.get("archivedIndex").asLong() >= appliedIndex));
         }
     }
 
@@ -234,8 +236,9 @@ final class Site implements AutoCloseable {
 
     /** Waits until the backup of the first broker group has the given state. */
     void awaitBackupState(String state) {
-        awaitCommand().untilAsserted(() ->
-                assertThat(backupStatuses().at("/0/state").asText()).isEqualTo(state));
+        awaitCommand()
+                .untilAsserted(() ->
+                        assertThat(backupStatuses().at("/0/state").asText()).isEqualTo(state));
     }
 
     /** Returns the rows of {@code backup status --admin}. */

@@ -106,8 +106,9 @@ final class ReserveCommandsTest extends ClusterPerClass {
         runOk("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
                 .assertErrContains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
         runOk("produce ledger --count 1 --size 9KiB");
-        awaitCommand().untilAsserted(() -> run("cluster status")
-                .assertOutContains("topic ledger will reject new messages when its reserve is full"));
+        awaitCommand()
+                .untilAsserted(() -> run("cluster status")
+                        .assertOutContains("topic ledger will reject new messages when its reserve is full"));
         runOk("produce ledger --count 1 --size 1KiB");
 
         runOk("raft transfer");

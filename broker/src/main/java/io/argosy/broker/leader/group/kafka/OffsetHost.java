@@ -119,9 +119,11 @@ final class OffsetHost {
             topics.stream().filter(topic -> !rejected.containsKey(topic)).forEach(admitted::add);
             conflict = conflict.or(() -> rejected.values().stream().findFirst());
         }
-        List<Member> kept = admitted.isEmpty() ? List.of() : generation.members().stream()
-                .map(member -> member.copyWith(admitted::contains, member.assignment()))
-                .toList();
+        List<Member> kept = admitted.isEmpty()
+                ? List.of()
+                : generation.members().stream()
+                        .map(member -> member.copyWith(admitted::contains, member.assignment()))
+                        .toList();
         members.setHosted(group, generation.copyWith(kept));
         if (conflict.isPresent()) {
             throw new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, conflict.get());
