@@ -2,9 +2,9 @@ package io.argosy.client;
 
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.client.internal.TracePropagator;
-import io.argosy.client.internal.send.Partitioner;
 import io.argosy.wire.batch.KeyPartitioner;
 import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.name.MessageAttributeRules.Violation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,10 +135,16 @@ public final class Message {
      */
     Message forCompactedTopic(int queues) {
         MessageAttributeRules.checkForCompaction(topic, !keys.isEmpty() || messageGroup.isPresent(), ttl().isPresent())
-                .ifPresent(Producer::reject);
-        return messageGroup.isEmpty() && Partitioner.allowsAnyQueue(this)
+                .ifPresent(Message::reject);
+        return messageGroup.isEmpty() && partitionKey.isEmpty() && queueId.isEmpty()
                 ? new Message(this, properties, OptionalInt.of(KeyPartitioner.queueOf(keys.get(0), queues)))
                 : this;
+    }
+
+    static void reject(Violation rule) {
+        throw new ArgosyException.Refused(
+                "the message was rejected: " + rule.code().name() + " (" + rule.reason() + ")",
+                rule.code().getNumber());
     }
 
     private static long bytesOf(Map.Entry<String, String> property) {

@@ -370,15 +370,9 @@ public final class Producer implements AutoCloseable {
         long bytes = texts;
         broken = broken.or(
                 () -> MessageAttributeRules.checkSizes(message.properties().size(), bytes));
-        broken.ifPresent(Producer::reject);
+        broken.ifPresent(Message::reject);
         int fields = 1 + message.keys().size() + 3 * message.properties().size();
         return (int) bytes + FIELD_OVERHEAD_BYTES * fields;
-    }
-
-    static void reject(Violation rule) {
-        throw new ArgosyException.Refused(
-                "the message was rejected: " + rule.code().name() + " (" + rule.reason() + ")",
-                rule.code().getNumber());
     }
 
     private static int utf8Bytes(String text) {

@@ -74,6 +74,17 @@ final class ClientArchitectureTest {
                 .check(CLASSES);
     }
 
+    @Test
+    void messageDoesNotDependOnTheClassesThatSendIt() {
+        noClasses()
+                .that()
+                .belongToAnyOf(Message.class)
+                .should()
+                .accessClassesThat(
+                        resideInAPackage("io.argosy.client.internal.*").or(areSubtypesOf(Producer.class)))
+                .check(CLASSES);
+    }
+
     private static DescribedPredicate<JavaClass> areSubtypesOf(Class<?> supertype) {
         return DescribedPredicate.describe(
                 "are subtypes of " + supertype.getName(), type -> supertype.isAssignableFrom(type.reflect()));
