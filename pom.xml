@@ -34,7 +34,7 @@
     <module>tools/cli</module>
     <module>client/spring</module>
     <module>chaos-tests</module>
-    <module>tools/bench-harness</module>
+    <module>bench-harness</module>
     <module>examples</module>
   </modules>
 

@@ -1,13 +1,13 @@
 # Sourced by the benchmark scripts, before they parse their options. Each of them sets dir and defines delete_clusters.
 . "$(dirname "$0")/own-cluster.sh"
 
-harness_path='tools/bench-harness/target/classes:chaos-tests/target/classes:tools/cli/target/argosy-cli/lib/*'
+harness_path='bench-harness/target/classes:chaos-tests/target/classes:tools/cli/target/argosy-cli/lib/*'
 
 # The other scripts build Argosy without the harness.
 harness_is_built() {
   local jar
-  jar=$(compgen -G 'tools/bench-harness/target/argosy-bench-harness-*.jar' | sed -n 1p) &&
-    [ -z "$(find {tools/bench-harness,benchmarks}/src/main -name '*.java' -newer "$jar" -print -quit)" ]
+  jar=$(compgen -G 'bench-harness/target/argosy-bench-harness-*.jar' | sed -n 1p) &&
+    [ -z "$(find {bench-harness,benchmarks}/src/main -name '*.java' -newer "$jar" -print -quit)" ]
 }
 
 build_benchmarks() {
@@ -18,9 +18,9 @@ build_benchmarks() {
   if ! { argosy_is_built && harness_is_built; }; then
     echo "==> building Argosy and the benchmark harness"
     . scripts/compile.sh
-    compile_tests tools/bench-harness
-    run_maven -Pcompiled -pl tools/bench-harness package
-    touch tools/bench-harness/target/argosy-bench-harness-*.jar
+    compile_tests bench-harness
+    run_maven -Pcompiled -pl bench-harness package
+    touch bench-harness/target/argosy-bench-harness-*.jar
   fi
 }
 

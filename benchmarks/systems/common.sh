@@ -26,7 +26,7 @@ client_flags="-XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData ${BENCH_JAVA_OPT
 
 # The load generator's class path, without libraries that could conflict with those of another system's client.
 bench_path() {
-  local lib=$home/tools/cli/target/argosy-cli/lib jar path=$home/tools/bench-harness/target/classes
+  local lib=$home/tools/cli/target/argosy-cli/lib jar path=$home/bench-harness/target/classes
   for jar in "$lib"/argosy-benchmarks-*.jar "$lib"/HdrHistogram-*.jar "$lib"/picocli-*.jar "$lib"/jackson-*.jar; do
     path=$path:$jar
   done

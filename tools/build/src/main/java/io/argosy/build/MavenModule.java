@@ -36,7 +36,8 @@ record MavenModule(String name, Path directory, String pom) {
         return dependenciesOn(other).stream().anyMatch(dependency -> dependency.contains("test-jar"));
     }
 
-    private List<String> dependenciesOn(MavenModule other) {
+    /** Returns the XML of each dependency on the other module. */
+    List<String> dependenciesOn(MavenModule other) {
         // The first artifact ID is the parent's.
         String artifact = elements("artifactId", other.pom).get(1);
         return elements("dependency", pom).stream()

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class BenchmarkDocsGeneratorTest {
 
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Path.of("..");
     private static final ComparisonWorkload WORKLOAD = ComparisonWorkload.CONSUME;
 
     private final List<ComparisonResultLine> lines = new ArrayList<>();

@@ -5,7 +5,6 @@
     <groupId>io.argosy</groupId>
     <artifactId>argosy</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>argosy-bench-harness</artifactId>
   <name>Argosy :: bench-harness</name>

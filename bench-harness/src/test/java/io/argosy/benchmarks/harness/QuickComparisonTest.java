@@ -110,7 +110,7 @@ class QuickComparisonTest {
 
     @Test
     void scriptOffersEveryWorkload() throws IOException {
-        String script = Files.readString(Path.of("../../scripts/bench-compare.sh"));
+        String script = Files.readString(Path.of("../scripts/bench-compare.sh"));
 
         for (QuickWorkload workload : QuickWorkload.values()) {
             assertThat(script)
