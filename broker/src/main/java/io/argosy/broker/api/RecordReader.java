@@ -2,6 +2,7 @@ package io.argosy.broker.api;
 
 import io.argosy.broker.api.BatchReader.Bounds;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.broker.state.queue.IsolationLevel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,12 +36,7 @@ public interface RecordReader {
     }
 
     /** @param bytesMin compared with the stored size of the messages, which differs a little from their fetched size */
-    record Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax, boolean readsUncommitted) {
-
-        public Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax) {
-            this(queues, bytesMin, bytesMax, waitMax, false);
-        }
-    }
+    record Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax, IsolationLevel isolation) {}
 
     record QueueRead(QueueName queue, long offset, int bytesMax) {}
 
@@ -97,9 +93,8 @@ public interface RecordReader {
     /** The offset that a query looks for. */
     enum Target {
         START,
+        /** The offset at which a fetch with the query's isolation level ends. */
         END,
-        /** The first offset of the oldest open transaction, or else the end. */
-        STABLE_END,
         /** The first message whose record time is at least the query's time. */
         TIME,
         /** The first message with the highest record time. */
@@ -110,14 +105,14 @@ public interface RecordReader {
      * @param timeMillis used only for {@link Target#TIME}, and then not negative
      * @param epoch used only for {@link Target#END}: the {@link #historyEpoch} whose end is wanted, or -1 for the current one
      */
-    record OffsetQuery(QueueName queue, Target target, long timeMillis, int epoch) {
+    record OffsetQuery(QueueName queue, Target target, long timeMillis, IsolationLevel isolation, int epoch) {
 
-        public OffsetQuery(QueueName queue, Target target, long timeMillis) {
-            this(queue, target, timeMillis, -1);
+        public OffsetQuery(QueueName queue, Target target, long timeMillis, IsolationLevel isolation) {
+            this(queue, target, timeMillis, isolation, -1);
         }
 
         public static OffsetQuery endOfEpoch(QueueName queue, int epoch) {
-            return new OffsetQuery(queue, Target.END, -1, epoch);
+            return new OffsetQuery(queue, Target.END, -1, IsolationLevel.READ_UNCOMMITTED, epoch);
         }
     }
 

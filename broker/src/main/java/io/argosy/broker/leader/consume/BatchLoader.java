@@ -4,10 +4,10 @@ import io.argosy.broker.api.BatchReader;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.MessageRowCursor;
 import io.argosy.broker.state.queue.OutdatedRangeException;
-import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.LogEntry;
@@ -104,13 +104,11 @@ public final class BatchLoader {
         }
 
         /** Waits for the message at the offset, as {@link BatchReader.Cursor#awaitAppend} describes. */
-        Runnable awaitAppend(int topicId, int queueId, long offset, boolean readsUncommitted, Runnable callback) {
+        Runnable awaitAppend(int topicId, int queueId, long offset, IsolationLevel isolation, Runnable callback) {
             usesDisk = false; // The next messages will be in the tail cache.
             Runnable cancel = waiters.add(topicId, queueId, callback);
             // A message may have arrived since the read.
-            QueueIndex queues = state.queues();
-            if ((readsUncommitted ? queues.maxOffset(topicId, queueId) : queues.stableOffset(topicId, queueId)) > offset
-                    || isDeleted(topicId)) {
+            if (state.queues().readableEnd(topicId, queueId, isolation) > offset || isDeleted(topicId)) {
                 cancel.run();
                 callback.run();
             }

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
@@ -166,7 +167,7 @@ final class BatchReadService implements BatchReader {
 
         @Override
         public Runnable awaitAppend(Runnable callback) {
-            return session.batches.awaitAppend(topicId, queueId, offset, false, callback);
+            return session.batches.awaitAppend(topicId, queueId, offset, IsolationLevel.READ_COMMITTED, callback);
         }
 
         private Bounds bounds() {

@@ -5,6 +5,7 @@ import io.argosy.broker.api.RecordReader.ReadAheadSink;
 import io.argosy.broker.leader.consume.QueueBatches.Selection;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.QueueIndex;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,11 +34,10 @@ final class FetchReadAhead {
     /** The batches that start at a position, which their holder must release. */
     record Loaded(CopiedBatches copy, int sizeBytes, long endOffset) {}
 
-    private record Position(int topicId, int queueId, long offset, boolean readsUncommitted) {
+    private record Position(int topicId, int queueId, long offset, IsolationLevel isolation) {
 
         static Position of(Selection selection) {
-            return new Position(
-                    selection.topicId(), selection.queueId(), selection.offset(), selection.readsUncommitted());
+            return new Position(selection.topicId(), selection.queueId(), selection.offset(), selection.isolation());
         }
     }
 

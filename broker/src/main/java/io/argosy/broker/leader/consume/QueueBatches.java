@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -31,7 +32,7 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
             int queueId,
             long offset,
             long maxOffset,
-            boolean readsUncommitted,
+            IsolationLevel isolation,
             int bytesMax,
             boolean beginsResponse) {
 

@@ -13,6 +13,7 @@ import io.argosy.broker.api.RecordReader.QueueResult;
 import io.argosy.broker.leader.consume.QueueBatches.Selection;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
@@ -67,8 +68,8 @@ final class RecordFetch {
             this.nextOffset = request.offset();
         }
 
-        Selection selectNext(boolean readsUncommitted, int bytesMax, boolean beginsResponse) {
-            return new Selection(topicId, id(), nextOffset, readableEnd, readsUncommitted, bytesMax, beginsResponse);
+        Selection selectNext(IsolationLevel isolation, int bytesMax, boolean beginsResponse) {
+            return new Selection(topicId, id(), nextOffset, readableEnd, isolation, bytesMax, beginsResponse);
         }
 
         int id() {
@@ -213,8 +214,9 @@ final class RecordFetch {
     private Optional<BrokerError> check(QueueState queue, int topicId) {
         // The offset must not be applied to a topic that was re-created during the wait.
         queue.topicId = queue.topicId == UNKNOWN ? topicId : queue.topicId;
+        // The end is read first, so that it does not exceed the reported bounds.
+        queue.readableEnd = index.readableEnd(queue.topicId, queue.id(), request.isolation());
         queue.bounds = Bounds.of(index, queue.topicId, queue.id());
-        queue.readableEnd = request.readsUncommitted() ? queue.bounds.maxOffset() : queue.bounds.stableOffset();
         service.requireTopic(queue.topicId);
         return queue.bounds.contains(queue.request.offset())
                 ? Optional.empty()
@@ -250,7 +252,7 @@ final class RecordFetch {
         for (QueueState queue : queues) {
             if (!queue.paused && awaited.add((long) queue.topicId << 32 | queue.id())) {
                 waitCancellations.add(session.batches.awaitAppend(
-                        queue.topicId, queue.id(), queue.readableEnd, request.readsUncommitted(), wake));
+                        queue.topicId, queue.id(), queue.readableEnd, request.isolation(), wake));
             }
         }
         wakeAfter(remainingNanos());
@@ -328,7 +330,7 @@ final class RecordFetch {
 
     private Next read(QueueState queue, int position) {
         int limit = Math.max(0, Math.min(queue.request.bytesMax(), bytesMax - bytes));
-        Selection selection = queue.selectNext(request.readsUncommitted(), limit, bytes == 0);
+        Selection selection = queue.selectNext(request.isolation(), limit, bytes == 0);
         int readAheadBytes = readAheadSink.isPresent() ? session.readAhead.sizeBytesAt(selection) : 0;
         if (readAheadBytes > limit && readAheadBytes <= queue.request.bytesMax() && bytes > 0) {
             return Next.RESPONSE_FULL;
@@ -410,8 +412,8 @@ final class RecordFetch {
         for (int i = 0; i < queues.size(); i++) {
             QueueState queue = queues.get((firstPosition + visitedCount + i) % queues.size());
             if (queue.hasMessages() && queue.nextOffset < queue.readableEnd) {
-                expected.add(queue.selectNext(
-                        request.readsUncommitted(), Math.min(bytesMax, queue.request.bytesMax()), false));
+                expected.add(
+                        queue.selectNext(request.isolation(), Math.min(bytesMax, queue.request.bytesMax()), false));
             }
         }
         session.readAhead.start(expected, bytesMax, readAheadSink.get());

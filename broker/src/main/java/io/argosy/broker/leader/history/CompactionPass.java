@@ -8,8 +8,10 @@ import io.argosy.broker.state.history.HistoryFileWriter;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.RangeRecordCursor;
 import io.argosy.broker.state.topic.TopicView;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -130,10 +132,14 @@ final class CompactionPass {
             for (int i = 0; i < part.ranges().size(); i++) {
                 SelectedRange next = part.ranges().get(i);
                 if (!next.range().isGap() && !queues.isAborted(topic.topicId(), next.queueId(), next.range())) {
-                    MessageEntry.of(payloads.payloadAt(i))
-                            .forEachKey(
-                                    next.range(),
-                                    (offset, key, isTombstone) -> map.put(map.keyOf(next.queueId(), key), offset));
+                    RangeRecordCursor cursor =
+                            MessageEntry.of(payloads.payloadAt(i)).records(next.range());
+                    while (cursor.next()) {
+                        ByteBuffer key = cursor.record().key();
+                        if (key != null) {
+                            map.put(map.keyOf(next.queueId(), key), cursor.offset());
+                        }
+                    }
                 }
                 unmappedOffsets[next.queueId()] = next.range().endOffset();
             }
@@ -190,14 +196,17 @@ final class CompactionPass {
         }
         MessageEntry entry = MessageEntry.of(row.payload());
         BitSet removed = new BitSet();
-        entry.forEachKey(range, (offset, bytes, isTombstone) -> {
-            KeyOffsetMap.Key key = map.keyOf(selected.queueId(), bytes);
-            if (map.covers(key) && offset < newestOffset) {
+        for (RangeRecordCursor cursor = entry.records(range); cursor.next() && cursor.offset() < newestOffset; ) {
+            ByteBuffer bytes = cursor.record().key();
+            KeyOffsetMap.Key key = bytes == null ? null : map.keyOf(selected.queueId(), bytes);
+            if (key != null && map.covers(key)) {
+                long offset = cursor.offset();
+                boolean isTombstone = cursor.record().valueBytes() < 0;
                 boolean isRemoved = map.get(key) > offset || (isTombstone && range.logIndex() <= expiredTombstoneIndex);
                 removed.set((int) (offset - range.baseOffset()), isRemoved);
                 leavesTombstones |= isTombstone && !isRemoved;
             }
-        });
+        }
         return removed.isEmpty() ? List.of(row) : split(selected, entry, removed);
     }
 

@@ -9,6 +9,7 @@ import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.access.Quota;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -44,7 +45,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
     private static final int OPEN_SESSION_EPOCH = 0;
     private static final int NO_SESSION_EPOCH = -1;
-    static final byte READ_COMMITTED = 1;
+    private static final byte READ_COMMITTED = 1;
     private static final int NONE = -1;
     private static final String JAVA_CLIENT = "apache-kafka-java";
 
@@ -63,6 +64,10 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         super(services, call);
         this.request = request;
         this.quotaDelayNanos = call.fetchDelayNanos();
+    }
+
+    static IsolationLevel isolationOf(byte code) {
+        return code == READ_COMMITTED ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED;
     }
 
     void start() {
@@ -99,7 +104,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             waitMax = Duration.ofNanos(Math.min(waitMax.toNanos(), quotaDelayNanos));
         }
         var read = new RecordReader.Request(
-                queues, request.minBytes(), request.maxBytes(), waitMax, request.isolationLevel() != READ_COMMITTED);
+                queues, request.minBytes(), request.maxBytes(), waitMax, isolationOf(request.isolationLevel()));
         call.onCancel(() -> takeRecords().values().forEach(ByteBuf::release));
         call.onDrain(session().fetch(call.context(), read, this, this));
     }

@@ -40,7 +40,11 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
                 long time = partition.timestamp();
                 addPartition(
                         error,
-                        new OffsetQuery(new QueueName(topic.name(), partition.partitionIndex()), targetOf(time), time));
+                        new OffsetQuery(
+                                new QueueName(topic.name(), partition.partitionIndex()),
+                                targetOf(time),
+                                time,
+                                FetchHandler.isolationOf(request.isolationLevel())));
             }
         }
         findOffsets();
@@ -53,12 +57,11 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
                 : checkEpoch(partition.currentLeaderEpoch());
     }
 
-    private Target targetOf(long timestamp) {
+    private static Target targetOf(long timestamp) {
         if (timestamp >= 0) {
             return Target.TIME;
         }
-        Target end = request.isolationLevel() == FetchHandler.READ_COMMITTED ? Target.STABLE_END : Target.END;
-        return timestamp == LATEST ? end : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
+        return timestamp == LATEST ? Target.END : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
     }
 
     @Override

@@ -476,6 +476,11 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         return storedRecordTime(0, NO_BATCH_TIME) != NO_BATCH_TIME;
     }
 
+    /** Returns whether the whole range has earlier messages, which {@link #maxRecordTimeMillis} includes. */
+    public boolean beginsInsideBatch() {
+        return skippedLeadingMessages > 0;
+    }
+
     /** Returns the highest record time of the whole range. */
     public long maxRecordTimeMillis() {
         return isRecordBatch() ? storedRecordTime(0, NO_BATCH_TIME) : timestampMillis();

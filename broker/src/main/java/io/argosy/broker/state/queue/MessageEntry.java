@@ -20,7 +20,6 @@ import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.broker.state.records.RecordBatchSlicer;
-import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
@@ -48,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class MessageEntry {
 
     /** The size at which {@link #toPlainBatch} stops converting a Kafka batch, which can expand to tens of megabytes. */
-    private static final int EXPANDED_RECORDS_BYTES = 1 << 20;
+    static final int EXPANDED_RECORDS_BYTES = 1 << 20;
 
     /** Stands for the records of an aborted transaction, which readers skip as they do lost messages. */
     public static final MessageEntry SKIPPED = of(new MessagePayload(new MarkLost(0, 0, 0).encode(), 0));
@@ -303,24 +302,13 @@ public final class MessageEntry {
         return range -> format == Format.COMPACT ? expand(range, topic, Integer.MAX_VALUE) : slicePublishBatch(range);
     }
 
-    /** Receives the key that Kafka consumers see. A tombstone is a message whose value they see as null. */
-    public interface KeyVisitor {
-        void visit(long offset, ByteBuffer key, boolean isTombstone);
+    /** Returns a cursor over the records of a range of this batch. */
+    public RangeRecordCursor records(ConsecutiveMessageRange range) {
+        return new RangeRecordCursor(this, range);
     }
 
-    /** Visits the keys of a whole range. Messages without a key, and those that only one consumer group receives, are omitted. */
-    public void forEachKey(ConsecutiveMessageRange range, KeyVisitor visitor) {
-        for (long offset = range.baseOffset();
-                offset < range.endOffset() && !isLost() && targetGroup().isEmpty(); ) {
-            FetchedRecordBatch part = toRecordBatch(range.subRange(offset, range.endOffset()), EXPANDED_RECORDS_BYTES);
-            for (RecordCursor record = RecordBatch.of(part.batch()).cursor(); record.next(); ) {
-                ByteBuffer key = record.key();
-                if (key != null) {
-                    visitor.visit(part.baseOffset() + record.index(), key, record.valueBytes() < 0);
-                }
-            }
-            offset = part.endOffset();
-        }
+    boolean isHiddenFromKafka() {
+        return isLost() || targetGroup().isPresent();
     }
 
     /**
@@ -369,7 +357,7 @@ public final class MessageEntry {
      * </ul>
      */
     public FetchedRecordBatch toRecordBatch(ConsecutiveMessageRange range, int bytesMax) {
-        if (isLost() || targetGroup().isPresent()) {
+        if (isHiddenFromKafka()) {
             ByteBuffer marker = RecordBatchBuilder.skipMarker(range.timestampMillis());
             return new FetchedRecordBatch(range.endOffset() - 1, range.endOffset(), marker);
         }

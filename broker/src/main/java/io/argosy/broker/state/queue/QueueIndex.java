@@ -473,7 +473,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the last range of retained messages below the offset and the stable one; empty if there are none. */
     public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long wantedOffset) {
-        return locator.rangeBefore(topicId, queueId, wantedOffset);
+        return rangeBefore(topicId, queueId, wantedOffset, IsolationLevel.READ_COMMITTED);
+    }
+
+    /** Like {@link #rangeBefore(int, int, long)}, below the {@link #readableEnd} of the isolation level. */
+    public Optional<ConsecutiveMessageRange> rangeBefore(
+            int topicId, int queueId, long wantedOffset, IsolationLevel isolation) {
+        return locator.rangeBefore(topicId, queueId, Math.min(wantedOffset, readableEnd(topicId, queueId, isolation)));
     }
 
     /**

@@ -13,9 +13,16 @@ public interface QueueOffsetRanges {
     /** Returns the offset after the last readable message; 0 for an unknown queue. */
     long maxOffset(int topicId, int queueId);
 
-    /** Returns the offset below which no Kafka transaction is open. Only Kafka's uncommitted reads go beyond it. */
+    /** Returns the offset below which no Kafka transaction is open: the {@link #readableEnd} of most readers. */
     default long stableOffset(int topicId, int queueId) {
         return maxOffset(topicId, queueId);
+    }
+
+    /** Returns the offset at which the fetches, waits and lookups of a reader end. */
+    default long readableEnd(int topicId, int queueId, IsolationLevel isolation) {
+        return isolation == IsolationLevel.READ_COMMITTED
+                ? stableOffset(topicId, queueId)
+                : maxOffset(topicId, queueId);
     }
 
     /** Like {@link #maxOffset}, but includes the entries of the batch that is being applied. Applier thread only. */

@@ -134,8 +134,7 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
         return found[0];
     }
 
-    Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long wantedOffset) {
-        long offset = Math.min(wantedOffset, index.stableOffset(topicId, queueId));
+    Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
         long first = index.minOffset(topicId, queueId);
         Optional<ConsecutiveMessageRange> last = reader.get().lastRangeBelow(topicId, queueId, offset);
         while (last.isPresent() && last.get().isGap() && last.get().baseOffset() > first) {

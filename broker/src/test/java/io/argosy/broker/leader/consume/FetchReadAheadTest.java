@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.raft.ReplicaId;
 import java.time.Duration;
@@ -144,9 +145,9 @@ class FetchReadAheadTest {
     /** These batches can belong to an open or aborted transaction. */
     @Test
     void readCommittedFetchGetsNoBatchesOfAReadUncommittedOne() {
-        broker.readsUncommitted = true;
+        broker.isolation = IsolationLevel.READ_UNCOMMITTED;
         readAheadAtOffset2();
-        broker.readsUncommitted = false;
+        broker.isolation = IsolationLevel.READ_COMMITTED;
 
         assertThat(fetch(2)).isEqualTo("2c|2c");
         assertThat(broker.usedCopyCount).isZero();

@@ -3,9 +3,12 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecordReader.Target;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.transaction.TransactionFixture;
 import io.argosy.raft.RaftNode.NotLeaderException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,11 +52,11 @@ class RecordOffsetLookupTest {
 
     @Test
     void emptyQueueAndRecordsWithoutATimeHaveNoMatch() {
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "0@-1", "0@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "0@-1", NONE, NONE);
         broker.publish(timed(-1, -1), 0);
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "2@-1", "2@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "2@-1", NONE, NONE);
         broker.trim(broker.publish(timed(5), 0));
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("3@-1", "3@-1", "3@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("3@-1", "3@-1", NONE, NONE);
     }
 
     @Test
@@ -100,6 +103,35 @@ class RecordOffsetLookupTest {
     }
 
     @Test
+    void searchIgnoresTheDeletedRecordsOfABatch() {
+        broker.publish(timed(9, 2, 4, 3), 0);
+        broker.publish(timed(5), 0);
+
+        broker.leader.commit(new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(1, 0, 1))));
+        assertThat(List.of(at(1), at(3), at(5), at(9), find(Target.HIGHEST_TIME)))
+                .containsExactly("1@2", "2@4", "4@5", NONE, "4@5");
+
+        broker.leader.commit(new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(1, 0, 3))));
+        assertThat(List.of(at(1), at(4))).containsExactly("3@3", "4@5");
+    }
+
+    @Test
+    void searchEndsWhereAFetchDoesAndSkipsAbortedRecords() {
+        var producer = new TransactionFixture(() -> broker.leader);
+        broker.publish(timed(1, 7), 0);
+        var open = producer.begin(producer.init("open"));
+        producer.send(open, 0, "a");
+        broker.publish(timed(7), 0);
+        assertThat(List.of(at(8), find(Target.HIGHEST_TIME))).containsExactly(NONE, "1@7");
+
+        broker.isolation = IsolationLevel.READ_UNCOMMITTED;
+        assertThat(List.of(at(8), find(Target.HIGHEST_TIME))).containsOnly("2@" + broker.leader.nowMillis.get());
+
+        producer.end(open, false);
+        assertThat(List.of(at(8), find(Target.HIGHEST_TIME))).containsExactly(NONE, "1@7");
+    }
+
+    @Test
     void searchReadsFewIndexRows() {
         LongStream.range(0, 1000).forEach(time -> broker.publish(timed(time), 0));
         InMemoryStateStore store = (InMemoryStateStore) broker.leader.store;
@@ -112,7 +144,7 @@ class RecordOffsetLookupTest {
     @Test
     void scanAfterTheDeletionOfTheHighestTimeIsSplitIntoTasks() {
         broker.trim(broker.publish(timed(9000), 0));
-        int last = RecordOffsetLookup.RANGES_PER_TASK + 2;
+        int last = RecordTimeSearch.RANGES_PER_TASK + 2;
         LongStream.rangeClosed(1, last).forEach(time -> broker.publish(timed(time), 0));
 
         assertThat(find(Target.HIGHEST_TIME)).isEqualTo(last + "@" + last);

@@ -27,6 +27,7 @@ import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCursor;
@@ -72,7 +73,7 @@ final class RecordReadFixture {
     long nowMillis = 1000;
     int taskCount;
     boolean readsAhead;
-    boolean readsUncommitted;
+    IsolationLevel isolation = IsolationLevel.READ_COMMITTED;
     long spareMemoryBytes = Long.MAX_VALUE;
 
     /** The batches that were read ahead and not released. */
@@ -211,7 +212,7 @@ final class RecordReadFixture {
 
     FetchCall fetch(int bytesMin, int bytesMax, QueueRead... queues) {
         FetchCall call = new FetchCall();
-        var request = new RecordReader.Request(List.of(queues), bytesMin, bytesMax, WAIT, readsUncommitted);
+        var request = new RecordReader.Request(List.of(queues), bytesMin, bytesMax, WAIT, isolation);
         call.stopWaiting = session.fetch(CALLER, request, call, call);
         runTasks();
         return call;
@@ -227,7 +228,8 @@ final class RecordReadFixture {
                         .orElse(result.offset() + "@" + result.timeMillis());
             }
         };
-        session.findOffsets(CALLER, List.of(new OffsetQuery(new QueueName("orders", 0), target, timeMillis)), call);
+        session.findOffsets(
+                CALLER, List.of(new OffsetQuery(new QueueName("orders", 0), target, timeMillis, isolation)), call);
         return call;
     }
 

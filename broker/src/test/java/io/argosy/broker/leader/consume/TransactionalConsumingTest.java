@@ -60,7 +60,7 @@ class TransactionalConsumingTest extends ConsumerGroupFixture {
         var fetch = kafka.fetch(RecordReadFixture.queueAt(0, 0));
         assertThat(fetch.outcome()).isEqualTo("waiting");
         assertThat(kafka.taskCount).isOne();
-        assertThat(kafka.find(RecordReader.Target.STABLE_END, 0).outcome()).isEqualTo("0@-1");
+        assertThat(kafka.find(RecordReader.Target.END, 0).outcome()).isEqualTo("0@-1");
 
         producer.end(open, true);
 
