@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * delete their unread messages when the log is full.
  *
  * <p>An expired consumer group is also deleted if a returning consumer could not notice the difference. This requires
- * that no operator has configured it, and that retention has already deleted all messages that it received.
+ * that no operator has configured it, that no open transaction has staged an offset for it, and that retention has already deleted all messages that it received.
  *
  * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
  * thread may call {@link #check}.
@@ -126,7 +126,9 @@ public final class ConsumerGroupExpiry {
                     group,
                     expiry.toDays());
         }
-        if (!groups.settings(group).differsFromDefaults(clock.millis()) && !groups.hasReadRetainedMessages(group)) {
+        if (!groups.settings(group).differsFromDefaults(clock.millis())
+                && !groups.hasReadRetainedMessages(group)
+                && !groups.hasStagedOffsets(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
             // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
             // just connected.

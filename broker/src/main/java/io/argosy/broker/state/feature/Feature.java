@@ -207,7 +207,10 @@ public enum Feature {
     /** The broker assigns the partitions of Kafka consumers, and stores each member separately (KIP-848). */
     KAFKA_CONSUMER_PROTOCOL(21, "Kafka consumers with group.protocol=consumer"),
     /** Each queue has a stored start offset, and retained messages move from the log to history files before a trim. */
-    HISTORY_FILES(21, "retention per topic, truncation, compaction and history files");
+    HISTORY_FILES(21, "retention per topic, truncation, compaction and history files"),
+
+    /** Every deletion or commit of a consumer group's offset discards the offsets that open transactions have staged for it. */
+    STAGED_OFFSET_DELETION(22, "deleted offsets stay deleted when a Kafka transaction commits");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

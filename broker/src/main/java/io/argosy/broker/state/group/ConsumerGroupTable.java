@@ -74,7 +74,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
     private final Predicate<Feature> featureEnabled;
-    private Consumer<GroupQueueKey> positionListener = queue -> {};
+    private Consumer<GroupQueueKey> unstager = queue -> {};
+    private volatile Function<String, List<GroupQueueKey>> stagedQueues = group -> List.of();
     private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
     private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
     private int lastGroupId;
@@ -257,9 +258,28 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return coordinatorEpoch.getAsLong();
     }
 
-    /** Sets the listener for committed offsets and resets. Call it before the first entry is applied. */
-    public void onPositionSet(Consumer<GroupQueueKey> listener) {
-        positionListener = listener;
+    /**
+     * Connects the offsets that open transactions have staged. Call it before the first entry is applied.
+     *
+     * @param queuesOfGroup returns the queues in which a consumer group has such offsets
+     * @param unstage discards those of a queue whose offset is committed, reset or deleted
+     */
+    public void setStagedOffsets(Function<String, List<GroupQueueKey>> queuesOfGroup, Consumer<GroupQueueKey> unstage) {
+        stagedQueues = queuesOfGroup;
+        unstager = unstage;
+    }
+
+    /** Returns whether an open transaction will commit an offset of the consumer group. */
+    public boolean hasStagedOffsets(String name) {
+        return !stagedQueues.apply(name).isEmpty();
+    }
+
+    private void deleteStagedOffsets(String name, IntPredicate topicIds) {
+        if (featureEnabled.test(Feature.STAGED_OFFSET_DELETION)) {
+            stagedQueues.apply(name).stream()
+                    .filter(queue -> topicIds.test(queue.topicId()))
+                    .forEach(unstager);
+        }
     }
 
     /** Call it before the first entry is applied. */
@@ -553,6 +573,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             return;
         }
         generations.remove(command.name());
+        deleteStagedOffsets(command.name(), topicId -> true);
         minValidReceiptNonce = Math.max(minValidReceiptNonce, command.minValidReceiptNonce());
         group.queuesByTopicId.keySet().forEach(topicId -> deletionCounts.removeConsumerGroup(command.name(), topicId));
         if (command.restorableUntilMillis() == 0) {
@@ -680,6 +701,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = groups.get(command.group());
         if (group != null) {
             deleteTopicProgress(group, command.topicId());
+            deleteStagedOffsets(command.group(), topicId -> topicId == command.topicId());
             deletionCounts.removeConsumerGroup(command.group(), command.topicId());
             removedTopics.add(new RemovedTopic(group.stored.groupId(), command.topicId()));
         }
@@ -715,8 +737,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         if (change instanceof CommittedOffset
                 || change instanceof ProgressChange.OffsetReset
-                || change instanceof ProgressChange.Skipped) {
-            positionListener.accept(ref);
+                || change instanceof ProgressChange.Skipped
+                || (change instanceof ProgressChange.PullCommitted
+                        && featureEnabled.test(Feature.STAGED_OFFSET_DELETION))) {
+            unstager.accept(ref);
         }
         int groupId = group.stored.groupId();
         Map<Integer, AppliedQueue> queues =

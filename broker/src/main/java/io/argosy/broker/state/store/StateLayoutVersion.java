@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 public final class StateLayoutVersion {
 
     /** The highest layout version that this broker can open. It can also open all lower versions. */
-    public static final int SUPPORTED = 21;
+    public static final int SUPPORTED = 22;
 
     private StateLayoutVersion() {}
 

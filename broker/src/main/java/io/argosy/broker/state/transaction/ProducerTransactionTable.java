@@ -82,7 +82,7 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         this.groups = groups;
         this.openBytesMax = openBytesMax;
         this.ids = new TransactionalIdStore(store, writes, idsMax);
-        groups.onPositionSet(this::unstage);
+        groups.setStagedOffsets(stagedOffsets::queuesOf, this::unstage);
         reload(store);
     }
 
@@ -317,7 +317,7 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         writes.delete(openKey(beginIndex));
     }
 
-    /** A commit or a reset takes precedence over the offsets that were staged before it. */
+    /** A commit, reset or deletion takes precedence over the offsets that were staged before it. */
     private void unstage(GroupQueueKey queue) {
         if (stagedOffsets.isStaged(queue)) {
             for (long beginIndex : stagedOffsets.transactionsBefore(queue, committingIndex)) {

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged} and {@link #transactionsOf}. */
+/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged}, {@link #queuesOf} and {@link #transactionsOf}. */
 final class StagedOffsets {
 
     private static final byte ROW = (byte) 0x8e;
@@ -62,6 +62,12 @@ final class StagedOffsets {
 
     boolean isStaged(GroupQueueKey queue) {
         return transactionsByQueue.containsKey(queue);
+    }
+
+    List<GroupQueueKey> queuesOf(String group) {
+        return transactionsByQueue.keySet().stream()
+                .filter(queue -> queue.group().equals(group))
+                .toList();
     }
 
     Set<Long> transactionsOf(GroupQueueKey queue) {

@@ -8,10 +8,15 @@ import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.transaction.TransactionCommand;
+import io.argosy.broker.state.transaction.TransactionFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +67,21 @@ final class ConsumerGroupExpiryTest {
 
         advanceTime(Duration.ofDays(2));
 
+        assertThat(expiredGroups).containsExactly("g");
+    }
+
+    @Test
+    void idleGroupIsKeptUntilTheTransactionWithItsOffsetHasEnded() {
+        var steps = new TransactionFixture(() -> leader);
+        var open = steps.begin(steps.init("a"));
+        steps.apply(TransactionCommand.stageOffsets(
+                1, open, false, Map.of(new GroupQueueKey("g", 1, 0), new CommittedOffset(0, ""))));
+
+        advanceTime(Duration.ofDays(8));
+        assertThat(expiredGroups).isEmpty();
+
+        steps.end(open, false);
+        advanceTime(Duration.ofDays(1));
         assertThat(expiredGroups).containsExactly("g");
     }
 

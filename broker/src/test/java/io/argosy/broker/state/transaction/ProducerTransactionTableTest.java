@@ -13,6 +13,7 @@ import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
@@ -292,16 +293,18 @@ class ProducerTransactionTableTest {
         assertThat(leader.state.transactions().hasStagedOffset(QUEUE)).isFalse();
     }
 
-    @Test
-    void stagingCreatesTheConsumerGroupAndItsExpiryLosesNoOffset() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void commitDoesNotRestoreADeletedOffset(boolean deletesWholeGroup) {
         Claim a = steps.begin(steps.init("a"));
         stage(a, false, 1);
         assertThat(leader.groupTable.groups()).as("the quota counts these").containsExactly("g");
 
-        leader.commit(new DeleteConsumerGroup(1, "g", 0, 0));
-        steps.end(a, true);
+        leader.commit(deletesWholeGroup ? new DeleteConsumerGroup(1, "g", 0, 0) : new DeleteTopicProgress(1, "g", 1));
+        restart();
 
-        assertThat(committedOffset()).contains(1L);
+        assertThat(steps.end(a, true).status()).isEqualTo(Status.DONE);
+        assertThat(committedOffset()).isEmpty();
     }
 
     @ParameterizedTest
