@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,15 +22,24 @@ final class BenchmarkDocsGenerator {
 
     private BenchmarkDocsGenerator() {}
 
+    /** Replaces the published rows that the results contain, and keeps the others. */
     static void publish(Path root, ComparisonResults results) throws IOException {
-        results.write(root.resolve(RESULTS_FILE));
+        Path file = root.resolve(RESULTS_FILE);
+        ComparisonResults.read(file).updatedWith(results).write(file);
         writePages(root);
     }
 
+    /** Replaces the published parts that the lines contain, and keeps the others. Omits the lines of a baseline. */
     static void publishFailover(Path root, List<JsonNode> lines) throws IOException {
-        Files.write(
-                root.resolve(FAILOVER_RESULTS_FILE),
-                lines.stream().map(JsonNode::toString).toList());
+        List<JsonNode> update = lines.stream()
+                .filter(line -> !line.has("build") || line.path("build").equals(line.path("commit")))
+                .toList();
+        Path file = root.resolve(FAILOVER_RESULTS_FILE);
+        List<JsonNode> published = new ArrayList<>(Files.exists(file) ? FailoverTables.read(file) : List.of());
+        published.removeIf(
+                old -> update.stream().anyMatch(line -> line.path("part").equals(old.path("part"))));
+        published.addAll(update);
+        Files.write(file, published.stream().map(JsonNode::toString).toList());
         writePages(root);
     }
 
@@ -44,12 +54,12 @@ final class BenchmarkDocsGenerator {
         ComparisonResults results = ComparisonResults.read(root.resolve(RESULTS_FILE));
         Map<Path, String> pages = new LinkedHashMap<>();
         for (DocumentationLanguage language : DocumentationLanguage.values()) {
-            ComparisonTables tables = new ComparisonTables(results, language);
+            PublishedTables tables = new PublishedTables(results, language);
             Path readme = root.resolve(language.selectTranslation("README.md", "README_zh.md"));
             Path page = root.resolve(
                     language.selectTranslation("docs/reference/benchmarks.md", "docs/zh/reference/benchmarks.md"));
             pages.put(readme, replaceGenerated(readme, tables.formatReadmeTable()));
-            pages.put(page, replaceGenerated(page, tables.allTables()));
+            pages.put(page, replaceGenerated(page, tables.formatBenchmarkTable()));
             if (Files.exists(root.resolve(FAILOVER_RESULTS_FILE))) {
                 List<JsonNode> lines = FailoverTables.read(root.resolve(FAILOVER_RESULTS_FILE));
                 Path failover = root.resolve(

@@ -8,15 +8,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The lines of a comparison's result file, in the order in which they were written. */
 record ComparisonResults(List<ComparisonResultLine> lines) {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
+
+    /** On a shared virtual machine, noise alone makes the rounds of a warm system differ by up to about a quarter. */
+    private static final double TREND_FACTOR = 1.3;
 
     ComparisonResults {
         lines = List.copyOf(lines);
@@ -57,10 +63,11 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
                 .filter(line -> line.commit().equals(lines.get(lines.size() - 1).commit()))
                 .toList();
         List<ComparisonResultLine> kept = new ArrayList<>();
+        ofCommit.stream().filter(line -> line.kind() == Kind.MACHINE).forEach(kept::add);
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             Map<String, List<ComparisonResultLine>> invocations = new LinkedHashMap<>();
             ofCommit.stream()
-                    .filter(line -> line.row() == row)
+                    .filter(line -> line.row() == row && line.kind() != Kind.MACHINE)
                     .forEach(line -> invocations
                             .computeIfAbsent(line.started(), started -> new ArrayList<>())
                             .add(line));
@@ -99,6 +106,62 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
                 .toList());
     }
 
+    /** Returns these results with each row replaced that a later run in {@code update} has measured. */
+    ComparisonResults updatedWith(ComparisonResults update) {
+        var all = new ComparisonResults(
+                Stream.concat(lines.stream(), update.lines.stream()).distinct().toList());
+        List<ComparisonRow> rows = all.rows();
+        return all.filter(
+                line -> rows.stream().anyMatch(row -> row.results().lines.contains(line)));
+    }
+
+    /** Returns a row for each workload and other system, from the latest run that measured both it and Argosy. */
+    List<ComparisonRow> rows() {
+        List<String> others = lines.stream()
+                .map(ComparisonResultLine::system)
+                .filter(system -> !system.equals(ComparisonResultLine.ARGOSY))
+                .distinct()
+                .sorted()
+                .toList();
+        return Stream.of(ComparisonWorkload.values())
+                .flatMap(workload -> others.stream().flatMap(other -> row(workload, other).stream()))
+                .toList();
+    }
+
+    Optional<ComparisonRow> row(ComparisonWorkload workload, String other) {
+        List<String> systems = List.of(ComparisonResultLine.ARGOSY, other);
+        ComparisonResults ofRow = filter(
+                line -> line.kind() == Kind.MACHINE || (line.row() == workload && systems.contains(line.system())));
+        return linesMatching(Kind.ROUND, workload, other).stream()
+                .map(ComparisonResultLine::started)
+                .sorted(Comparator.reverseOrder())
+                .map(started -> ofRow.filter(line -> line.started().equals(started)))
+                .filter(run -> workload == ComparisonWorkload.DISK
+                        || !run.linesMatching(Kind.ROUND, workload, ComparisonResultLine.ARGOSY)
+                                .isEmpty())
+                .findFirst()
+                .map(run -> new ComparisonRow(workload, other, run));
+    }
+
+    private ComparisonResults filter(Predicate<ComparisonResultLine> kept) {
+        return new ComparisonResults(lines.stream().filter(kept).toList());
+    }
+
+    /**
+     * Returns whether the CPU time per message differs between the first and the last half of the rounds. The system
+     * was then still warming up, or was disturbed.
+     */
+    boolean hasTrend(ComparisonWorkload row, String system) {
+        List<Double> cpu = values(row, system, ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE);
+        double first = 0;
+        double last = 0;
+        for (int i = 0; i < cpu.size() / 2; i++) {
+            first += cpu.get(i);
+            last += cpu.get(cpu.size() - 1 - i);
+        }
+        return Math.max(first, last) > TREND_FACTOR * Math.min(first, last);
+    }
+
     Optional<ComparisonResultLine> machineDescription() {
         return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
     }
@@ -113,10 +176,15 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
 
     /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
     Optional<MedianAndRange> medianAndRange(ComparisonWorkload row, String system, String metric) {
+        List<Double> values = values(row, system, metric);
+        return values.isEmpty() ? Optional.empty() : Optional.of(MedianAndRange.of(values));
+    }
+
+    private List<Double> values(ComparisonWorkload row, String system, String metric) {
         List<Double> values = new ArrayList<>();
         for (ComparisonResultLine round : linesMatching(Kind.ROUND, row, system)) {
             Optional.ofNullable(round.figures().get(metric)).ifPresent(values::add);
         }
-        return values.isEmpty() ? Optional.empty() : Optional.of(MedianAndRange.of(values));
+        return values;
     }
 }

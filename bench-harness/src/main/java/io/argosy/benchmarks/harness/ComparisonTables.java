@@ -12,20 +12,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Formats the results of a {@link BrokerComparisonRunner} as Markdown. */
+/** Formats all results of a {@link BrokerComparisonRunner} as Markdown. {@link PublishedTables} selects from them. */
 final class ComparisonTables {
-
-    private record Comparison(ComparisonWorkload workload, String other) {}
-
-    /** The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. */
-    private static final List<Comparison> README_ROWS = List.of(
-            new Comparison(ComparisonWorkload.SINGLE_SENDS, ComparisonResultLine.ROCKETMQ),
-            new Comparison(ComparisonWorkload.CONSUME, ComparisonResultLine.RABBITMQ),
-            new Comparison(ComparisonWorkload.CONSUME, ComparisonResultLine.KAFKA),
-            new Comparison(ComparisonWorkload.PRODUCER_TOOL_FSYNC, ComparisonResultLine.KAFKA_FSYNC),
-            new Comparison(ComparisonWorkload.PRODUCER_TOOL, ComparisonResultLine.KAFKA),
-            new Comparison(ComparisonWorkload.DRAIN, ComparisonResultLine.KAFKA),
-            new Comparison(ComparisonWorkload.LATENCY, ComparisonResultLine.KAFKA));
 
     private final ComparisonResults results;
     private final DocumentationLanguage language;
@@ -41,7 +29,7 @@ final class ComparisonTables {
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             for (String other : systems(row)) {
                 if (isMeasured(row) && !other.equals(ComparisonResultLine.ARGOSY)) {
-                    row.summaryMetrics().forEach(metric -> rows.add(formatSummaryRow(row, other, metric)));
+                    row.summaryMetrics().forEach(metric -> rows.add(formatRow(summaryCells(row, other, metric))));
                 }
             }
         }
@@ -49,7 +37,7 @@ final class ComparisonTables {
             Optional<Double> theirs = transactionRateShare(ComparisonResultLine.KAFKA);
             rows.add(formatRow(List.of(
                     title(ComparisonWorkload.PRODUCER_TOOL_TRANSACTIONS),
-                    language.selectTranslation("Share of the idempotent rate", "与幂等发送速率之比"),
+                    "Share of the idempotent rate",
                     format("%.2f", ours),
                     displayName(ComparisonResultLine.KAFKA),
                     theirs.map(share -> format("%.2f", share)).orElse(notMeasured()),
@@ -67,107 +55,26 @@ final class ComparisonTables {
                         rate.apply(ComparisonWorkload.PRODUCER_TOOL_IDEMPOTENT).map(without -> with / without));
     }
 
-    /** Returns the main comparisons, each with its result in words. */
-    String formatReadmeTable() {
-        StringBuilder text = new StringBuilder(formatHeader(List.of(
-                language.selectTranslation("Compared with", "对比对象"),
-                language.selectTranslation("Workload", "负载"),
-                language.selectTranslation("Argosy's result", "Argosy 的结果"),
-                language.selectTranslation("Medians, Argosy first", "中位数（Argosy 在前）"))));
-        README_ROWS.forEach(row -> text.append(formatReadmeRow(row.workload, row.other)));
-        text.append('\n')
-                .append(language.selectTranslation(
-                        "A difference is not significant if the ranges of the rounds overlap.\n",
-                        "双方各轮的范围有重叠时，差异不显著。\n"))
-                .append(describeDurability());
-        results.machineDescription().ifPresent(machine -> text.append(describeMachine(machine)));
-        return text.toString();
-    }
-
-    private String formatReadmeRow(ComparisonWorkload row, String other) {
-        String metric = row.summaryMetrics().get(0);
-        Optional<MedianAndRange> ours = results.medianAndRange(row, ComparisonResultLine.ARGOSY, metric);
-        Optional<MedianAndRange> theirs = results.medianAndRange(row, other, metric);
-        if (ours.isEmpty() || theirs.isEmpty()) {
-            return formatRow(List.of(displayName(other), title(row), notMeasured(), "–"));
-        }
-        boolean isLatency = metric.equals(ComparisonMetricNames.P99);
-        String medians = format(
-                isLatency
-                        ? language.selectTranslation("p99 latency of %s and %s ms", "p99 延迟 %s 与 %s ms")
-                        : language.selectTranslation("%s and %s messages/s", "每秒 %s 与 %s 条"),
-                formatNumber(metric, ours.get().median()),
-                formatNumber(metric, theirs.get().median()));
-        return formatRow(List.of(
-                displayName(other),
-                title(row),
-                describeDifference(ours.get(), theirs.get(), isLatency)
-                        + formatFailedSends(row, ComparisonResultLine.ARGOSY)
-                        + formatIncompleteWarmUp(row, ComparisonResultLine.ARGOSY, other),
-                medians));
-    }
-
-    private String describeDifference(MedianAndRange ours, MedianAndRange theirs, boolean lowerIsFaster) {
-        if (ours.min() <= theirs.max() && theirs.min() <= ours.max()) {
-            return language.selectTranslation("**No significant difference**", "**无显著差异**");
-        }
-        double ratio = ours.median() / theirs.median();
-        boolean faster = lowerIsFaster ? ratio < 1 : ratio > 1;
-        return format(
-                faster
-                        ? language.selectTranslation("**%.1f times faster**", "**更快，速度是对方的 %.1f 倍**")
-                        : language.selectTranslation("**%.1f times slower**", "**更慢，对方的速度是其 %.1f 倍**"),
-                Math.max(ratio, 1 / ratio));
-    }
-
     private boolean isMeasured(ComparisonWorkload row) {
         return systems(row).stream().anyMatch(system -> hasRounds(row, system));
     }
 
     private String formatSummary(List<String> rows) {
         if (results.lines().isEmpty()) {
-            return language.selectTranslation("No results have been recorded yet.\n", "尚未记录任何结果。\n");
+            return "No results have been recorded yet.\n";
         }
-        StringBuilder text = new StringBuilder(formatHeader(List.of(
+        return formatHeader(summaryLabels()) + String.join("", rows) + "\nMedians and ranges of the rounds; "
+                + describeSetup() + ".\n";
+    }
+
+    List<String> summaryLabels() {
+        return List.of(
                 language.selectTranslation("Workload", "负载"),
                 language.selectTranslation("Metric", "指标"),
                 "Argosy",
                 language.selectTranslation("Compared with", "对比对象"),
                 language.selectTranslation("Its result", "对比对象的结果"),
-                language.selectTranslation("Ratio", "比值"))));
-        rows.forEach(text::append);
-        text.append('\n')
-                .append(language.selectTranslation(
-                        "Each result is the median of the rounds, followed by their range. The ratio is Argosy's median"
-                                + " divided by the other median.\n",
-                        "每项结果是各轮的中位数，括号内是各轮的范围。比值是 Argosy 的中位数除以对比对象的中位数。\n"));
-        results.machineDescription().ifPresent(machine -> text.append(describeMachine(machine)));
-        return text.append('\n').append(describeTestConditions()).toString();
-    }
-
-    private String describeDurability() {
-        return language.selectTranslation("""
-                Each system runs three replicas. Argosy uses fsync and TLS between replicas, and RabbitMQ only fsync. Kafka and RocketMQ use neither, unless the row says so.
-                """, """
-                每个系统都运行三个副本。Argosy 使用 fsync，副本之间使用 TLS；RabbitMQ 只使用 fsync。除非该行另有说明，Kafka 和 RocketMQ 两者都不使用。
-                """);
-    }
-
-    /** Describes the settings of {@link BrokerComparisonRunner} that differ between the systems. */
-    private String describeTestConditions() {
-        String conditions = "- " + describeDurability() + language.selectTranslation("""
-                - Batched sends use a linger of 5 ms for Argosy, and 20 ms with batches of at least 256 KiB for Kafka. At 2,000 sends per second, they use their defaults, 1 ms and 5 ms.
-                """, """
-                - 批量发送时，Argosy 的 linger 为 5 ms；Kafka 为 20 ms，批次大小至少为 256 KiB。每秒发送 2,000 条时使用各自的默认值 1 ms 和 5 ms。
-                """);
-        boolean shaded = results.machineDescription()
-                .filter(machine -> "shaded".equals(machine.details().get("client")))
-                .isPresent();
-        return shaded ? conditions : conditions + language.selectTranslation("""
-                - The Argosy Java client was measured unshaded. The shaded `argosy-client` that applications use lacks epoll and BoringSSL, so its results can differ.
-                """, """
-                - 测量使用未经 shade 的 Argosy Java 客户端。应用使用的 `argosy-client` 经过 shade，不含 epoll 和 BoringSSL，结果可能不同。
-                """);
+                language.selectTranslation("Ratio", "比值"));
     }
 
     /** Returns the summary table, followed by one table per workload with the results of each measurement round. */
@@ -194,34 +101,41 @@ final class ComparisonTables {
         return !results.linesMatching(Kind.ROUND, row, system).isEmpty();
     }
 
-    private String formatSummaryRow(ComparisonWorkload row, String other, String metric) {
+    List<String> summaryCells(ComparisonWorkload row, String other, String metric) {
         Optional<MedianAndRange> ours = results.medianAndRange(row, ComparisonResultLine.ARGOSY, metric);
         Optional<MedianAndRange> theirs = results.medianAndRange(row, other, metric);
         String ratio = ours.isPresent() && theirs.isPresent()
                 ? format("%.2f", ours.get().median() / theirs.get().median())
                 : "–";
-        return formatRow(List.of(
+        return List.of(
                 title(row),
                 metricLabel(metric),
                 formatMedianAndRange(row, ComparisonResultLine.ARGOSY, metric),
                 displayName(other),
                 formatMedianAndRange(row, other, metric),
-                ratio));
+                ratio);
     }
 
     /** Returns a note on failed sends, which a rate or latency alone would hide, or nothing if none failed. */
-    private String formatFailedSends(ComparisonWorkload row, String system) {
+    String formatFailedSends(ComparisonWorkload row, String system) {
         double failed = results.linesMatching(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
         return failed > 0 ? format(language.selectTranslation("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed) : "";
     }
 
-    private String formatIncompleteWarmUp(ComparisonWorkload row, String... systems) {
+    /** Returns a note for each reason to doubt the figures of these systems. */
+    String formatCaveats(ComparisonWorkload row, String... systems) {
         boolean complete = Stream.of(systems)
                 .flatMap(system -> results.linesMatching(Kind.WARM_UP, row, system).stream())
                 .allMatch(ComparisonTables::isComplete);
-        return complete ? "" : language.selectTranslation("; warm-up incomplete", "；预热未完成");
+        boolean failed = Stream.of(systems)
+                .flatMap(system -> results.linesMatching(Kind.FAILURE, row, system).stream())
+                .anyMatch(failure -> failure.round() > 0);
+        boolean trend = Stream.of(systems).anyMatch(system -> results.hasTrend(row, system));
+        return (complete ? "" : language.selectTranslation("; warm-up incomplete", "；预热未完成"))
+                + (failed ? language.selectTranslation("; a round failed", "；有轮次失败") : "")
+                + (trend ? "; not published because of a trend" : "");
     }
 
     private static boolean isComplete(ComparisonResultLine warmUp) {
@@ -234,7 +148,7 @@ final class ComparisonTables {
 
     private String formatMedianAndRange(ComparisonWorkload row, String system, String metric) {
         String note = metric.equals(row.summaryMetrics().get(0))
-                ? formatFailedSends(row, system) + formatIncompleteWarmUp(row, system)
+                ? formatFailedSends(row, system) + formatCaveats(row, system)
                 : "";
         return results.medianAndRange(row, system, metric)
                 .map(range -> format(
@@ -246,27 +160,31 @@ final class ComparisonTables {
                 .orElse(notMeasured());
     }
 
-    private String describeMachine(ComparisonResultLine machine) {
-        Map<String, String> details = machine.details();
-        return format(
-                language.selectTranslation(
-                        "`scripts/bench-compare.sh` measured commit `%s` on %s. The client and all servers shared one"
-                                + " machine: %s, %s cores, %s GiB of memory, %s, Linux %s, Java %s.\n",
-                        "以上结果由 `scripts/bench-compare.sh` 在提交 `%s` 上测得，日期为 %s。"
-                                + "客户端和所有服务端共用一台机器：%s，%s 核，%s GiB 内存，%s，Linux %s，Java %s。\n"),
-                machine.commit(),
-                machine.started().substring(0, machine.started().indexOf('T')),
-                details.get("processor"),
-                details.get("cores"),
-                details.get("memoryGiB"),
-                details.get("fileSystem"),
-                details.get("kernel"),
-                details.get("java"));
+    /** Returns the commit of the results, and the recorded properties of their machine. */
+    String describeSetup() {
+        Map<String, String> machine =
+                results.machineDescription().map(ComparisonResultLine::details).orElse(Map.of());
+        List<String> parts = new ArrayList<>();
+        parts.add(format(
+                language.selectTranslation("commit `%s`", "提交 `%s`"),
+                results.lines().get(0).commit()));
+        Stream.of(
+                        Map.entry("processor", "%s"),
+                        Map.entry("cores", language.selectTranslation("%s cores", "%s 核")),
+                        Map.entry("memoryGiB", "%s GiB"),
+                        Map.entry("fileSystem", "%s"),
+                        Map.entry("kernel", "Linux %s"),
+                        Map.entry("java", "Java %s"))
+                .filter(property -> machine.containsKey(property.getKey()))
+                .forEach(property -> parts.add(format(property.getValue(), machine.get(property.getKey()))));
+        if ("plain".equals(machine.get("client"))) {
+            parts.add(language.selectTranslation("unshaded Argosy client", "未经 shade 的 Argosy 客户端"));
+        }
+        return String.join(language.selectTranslation(", ", "，"), parts);
     }
 
     private String roundsTable(ComparisonWorkload row) {
-        List<String> labels = new ArrayList<>(
-                List.of(language.selectTranslation("System", "系统"), language.selectTranslation("Round", "轮次")));
+        List<String> labels = new ArrayList<>(List.of("System", "Round"));
         List<String> alwaysZero = row.columns().stream()
                 .filter(metric -> isAlwaysZero(row, metric))
                 .toList();
@@ -276,8 +194,7 @@ final class ComparisonTables {
         columns.forEach(metric -> labels.add(metricLabel(metric)));
         StringBuilder table = new StringBuilder(formatHeader(labels));
         StringBuilder notes = new StringBuilder();
-        alwaysZero.forEach(metric ->
-                notes.append(format(language.selectTranslation("- %s: 0.\n", "- %s：0。\n"), metricLabel(metric))));
+        alwaysZero.forEach(metric -> notes.append(format("- %s: 0.\n", metricLabel(metric))));
         for (String system : systems(row)) {
             for (ComparisonResultLine round : results.linesMatching(Kind.ROUND, row, system)) {
                 table.append(formatRoundRow(
@@ -290,7 +207,7 @@ final class ComparisonTables {
                 table.append(formatRoundRow(
                         columns,
                         system,
-                        language.selectTranslation("**Median**", "**中位数**"),
+                        "**Median**",
                         metric -> results.medianAndRange(row, system, metric).map(MedianAndRange::median)));
             }
             notes.append(formatNotes(row, system));
@@ -317,23 +234,19 @@ final class ComparisonTables {
         StringBuilder text = new StringBuilder();
         for (ComparisonResultLine warmUp : results.linesMatching(Kind.WARM_UP, row, system)) {
             text.append(format(
-                    isComplete(warmUp)
-                            ? language.selectTranslation("- %s: warmed up for %.0f s.\n", "- %s：预热 %.0f 秒。\n")
-                            : language.selectTranslation(
-                                    "- %s: warm-up incomplete after %.0f s.\n", "- %s：预热 %.0f 秒后仍未完成。\n"),
+                    isComplete(warmUp) ? "- %s: warmed up for %.0f s.\n" : "- %s: warm-up incomplete after %.0f s.\n",
                     displayName(system),
                     warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }
         for (ComparisonResultLine failure : results.linesMatching(Kind.FAILURE, row, system)) {
-            String note = failure.round() == 0
-                    ? language.selectTranslation("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n")
-                    : language.selectTranslation("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n");
+            String note =
+                    failure.round() == 0 ? "- %s: a step outside the rounds failed.\n" : "- %s: round %d failed.\n";
             text.append(format(note, displayName(system), failure.round()));
         }
         return text.toString();
     }
 
-    private String title(ComparisonWorkload row) {
+    String title(ComparisonWorkload row) {
         return switch (row) {
             case THROUGHPUT_1K -> language.selectTranslation("Batched sends, 1 KiB, 64 queues", "批量发送，1 KiB，64 个队列");
             case THROUGHPUT_100 -> language.selectTranslation("Batched sends, 100 B, 64 queues", "批量发送，100 B，64 个队列");
@@ -351,7 +264,7 @@ final class ComparisonTables {
                 title(ComparisonWorkload.LATENCY)
                         + language.selectTranslation(", both with a linger of 5 ms", "，双方的 linger 都是 5 ms");
             case PRODUCER_TOOL_DEFAULTS ->
-                title(ComparisonWorkload.PRODUCER_TOOL) + language.selectTranslation(", default settings", "，默认配置");
+                producerToolTitle() + language.selectTranslation(", default settings", "，默认配置");
             case SINGLE_SENDS ->
                 language.selectTranslation(
                         "Single sends, 1 KiB, RocketMQ remoting client", "单条发送，1 KiB，RocketMQ Remoting 客户端");
@@ -369,10 +282,7 @@ final class ComparisonTables {
             case END_TO_END ->
                 language.selectTranslation("From send to listener, 200 messages per second", "从发送到监听器，每秒 200 条");
             case THROUGHPUT_FSYNC -> language.selectTranslation("Batched sends, 1 KiB, 3 queues", "批量发送，1 KiB，3 个队列");
-            case PRODUCER_TOOL ->
-                language.selectTranslation(
-                        "Kafka's ProducerPerformance, 1 KiB, 64 partitions",
-                        "Kafka 的 ProducerPerformance，1 KiB，64 个分区");
+            case PRODUCER_TOOL -> producerToolTitle() + language.selectTranslation(", tuned", "，已调优");
             case PRODUCER_TOOL_FSYNC ->
                 title(ComparisonWorkload.PRODUCER_TOOL)
                         + language.selectTranslation(", both with fsync", "，双方都启用 fsync");
@@ -393,11 +303,16 @@ final class ComparisonTables {
         };
     }
 
+    private String producerToolTitle() {
+        return language.selectTranslation(
+                "Kafka's ProducerPerformance, 1 KiB, 64 partitions", "Kafka 的 ProducerPerformance，1 KiB，64 个分区");
+    }
+
     private String delayedTitle(ComparisonWorkload row) {
         return title(row) + language.selectTranslation(", 1 ms between replicas", "，副本间延迟 1 ms");
     }
 
-    private String displayName(String system) {
+    String displayName(String system) {
         return switch (system) {
             case ComparisonResultLine.ARGOSY -> "Argosy";
             case ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES ->
@@ -420,23 +335,21 @@ final class ComparisonTables {
             case ComparisonMetricNames.MESSAGES_PER_SECOND -> language.selectTranslation("Messages/s", "消息数/秒");
             case ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE ->
                 language.selectTranslation("CPU µs/message", "CPU µs/消息");
-            case ComparisonMetricNames.CLIENT_CPU -> language.selectTranslation("Client's part, µs", "其中客户端，µs");
-            case ComparisonMetricNames.SERVER_CPU_AFTER_RUN ->
-                language.selectTranslation("Deferred CPU µs/message", "延后的 CPU µs/消息");
+            case ComparisonMetricNames.CLIENT_CPU -> "Client's part, µs";
+            case ComparisonMetricNames.SERVER_CPU_AFTER_RUN -> "Deferred CPU µs/message";
             case ComparisonMetricNames.P50 -> "p50, ms";
             case ComparisonMetricNames.P99 -> "p99, ms";
-            case ComparisonMetricNames.FAILURES -> language.selectTranslation("Failed sends", "发送失败数");
-            case ComparisonMetricNames.DUPLICATES -> language.selectTranslation("Duplicates", "重复投递数");
+            case ComparisonMetricNames.FAILURES -> "Failed sends";
+            case ComparisonMetricNames.DUPLICATES -> "Duplicates";
             case ComparisonMetricNames.DRAIN_RATE -> language.selectTranslation("Messages read/s", "读取的消息数/秒");
-            case ComparisonMetricNames.IO_WAIT -> language.selectTranslation("I/O wait, %", "I/O 等待，%");
-            case ComparisonMetricNames.EXTERNAL_CPU -> language.selectTranslation("Other load, %", "其他负载，%");
-            case ComparisonMetricNames.DISK_RATE ->
-                language.selectTranslation("MB/s for each of three writers", "三个写入者各自的 MB/s");
+            case ComparisonMetricNames.IO_WAIT -> "I/O wait, %";
+            case ComparisonMetricNames.EXTERNAL_CPU -> "Other load, %";
+            case ComparisonMetricNames.DISK_RATE -> "MB/s for each of three writers";
             default -> throw new IllegalArgumentException("unknown figure " + metric);
         };
     }
 
-    private static String formatNumber(String metric, double value) {
+    static String formatNumber(String metric, double value) {
         return switch (metric) {
             case ComparisonMetricNames.MESSAGES_PER_SECOND,
                     ComparisonMetricNames.DRAIN_RATE,
@@ -448,16 +361,16 @@ final class ComparisonTables {
         };
     }
 
-    private static String formatHeader(List<String> labels) {
+    static String formatHeader(List<String> labels) {
         return formatRow(labels) + "|" + String.join("|", Collections.nCopies(labels.size(), "---")) + "|\n";
     }
 
-    private static String formatRow(List<String> cells) {
+    static String formatRow(List<String> cells) {
         return "| " + String.join(" | ", cells) + " |\n";
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // The format string is not constant; it depends on the language.
-    private static String format(String format, @Nullable Object... arguments) {
+    static String format(String format, @Nullable Object... arguments) {
         return String.format(Locale.ROOT, format, arguments);
     }
 }

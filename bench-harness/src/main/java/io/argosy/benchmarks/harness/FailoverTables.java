@@ -100,7 +100,7 @@ final class FailoverTables {
 
     private String formatChecks(List<JsonNode> part) {
         if (!part.get(part.size() - 1).has("checks")) {
-            return translate("The run ended before its check of loss and order.", "运行在检查丢失和顺序之前已结束。");
+            return translate("Loss and order were not checked.", "未检查丢失和顺序。");
         }
         return String.format(
                 Locale.ROOT,
@@ -154,15 +154,25 @@ final class FailoverTables {
         beginTable(
                 translate("Leader kill with many clients", "大量客户端连接时终止 Leader"),
                 translate(
-                        "Build | Clients | Clients that sent again | Seconds since the kill",
-                        "构建 | 客户端数 | 恢复发送的客户端数 | 距终止的秒数"));
-        for (JsonNode run : part) {
-            addRow(
-                    "`" + run.path("build").asText() + "`",
-                    run.path("clients").asText(),
-                    run.path("sent").asText(),
-                    run.path("seconds").asText());
-        }
+                        "Build | Clients | Fewest clients that sent again | Longest pause",
+                        "构建 | 客户端数 | 恢复发送的最少客户端数 | 最长暂停"));
+        part.stream()
+                .collect(Collectors.groupingBy(
+                        run -> "`" + run.path("build").asText() + "` | "
+                                + run.path("clients").asText(),
+                        LinkedHashMap::new,
+                        Collectors.toList()))
+                .forEach((buildAndClients, trials) -> {
+                    long sent = trials.stream()
+                            .mapToLong(run -> run.path("sent").asLong())
+                            .min()
+                            .orElseThrow();
+                    double seconds = trials.stream()
+                            .mapToDouble(run -> run.path("seconds").asDouble())
+                            .max()
+                            .orElseThrow();
+                    addRow(buildAndClients, Long.toString(sent), seconds + " (" + trials.size() + ")");
+                });
         endTable(part);
     }
 

@@ -38,11 +38,7 @@ class BenchmarkDocsGeneratorTest {
 
     @Test
     void publishedPagesShowSummaryStatisticsAndOmitBaselineResults(@TempDir Path root) throws IOException {
-        for (Path page : BenchmarkDocsGenerator.generate(ROOT).keySet()) {
-            Path copy = root.resolve(ROOT.relativize(page));
-            Files.createDirectories(copy.getParent());
-            Files.copy(page, copy);
-        }
+        copyPages(root);
         addRounds("a", "1", ComparisonResultLine.ARGOSY, 3000, 1000, 9000);
         addRounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
         addRounds("a", "1", ComparisonResultLine.SYSTEM_ARGOSY_BASELINE, 777);
@@ -60,23 +56,24 @@ class BenchmarkDocsGeneratorTest {
 
         BenchmarkDocsGenerator.publish(root, new ComparisonResults(lines).forPublication());
 
-        String summary = "| 3,000 (1,000–9,000) | Kafka | 2,000 (1,500–2,500) | 1.50 |";
+        String summary = "| 3,000 (1,000–9,000) | Kafka | 2,000 (1,500–2,500); a round failed | 1.50 |";
         assertThat(Files.readString(root.resolve("README.md")))
-                .contains("3,000 and 2,000 messages/s", "not measured", "## Quick start");
-        assertThat(Files.readString(root.resolve("README_zh.md"))).contains("每秒 3,000 与 2,000 条", "未测量");
+                .contains("3,000 and 2,000 messages/s", "## Documentation");
+        assertThat(Files.readString(root.resolve("README_zh.md"))).contains("每秒 3,000 与 2,000 条");
         assertThat(Files.readString(root.resolve("docs/reference/benchmarks.md")))
-                .contains(summary, "| Argosy | 2 | 1,000 |", "Kafka: round 4 failed")
-                .doesNotContain("777");
+                .contains(summary)
+                .doesNotContain("777", "| Round |", "| Reading a backlog");
+        assertThat(tables().allTables()).contains("| Argosy | 2 | 1,000 |", "Kafka: round 4 failed", "777");
         assertThat(Files.readString(root.resolve(BenchmarkDocsGenerator.RESULTS_FILE)))
                 .doesNotContain("777", "/home/me");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "DRAIN, 170, 190, 1.8 times faster",
-        "DRAIN, 40, 60, 2.0 times slower",
-        "DRAIN, 110, 900, No significant difference",
-        "DRAIN, 10, 90, No significant difference",
+        "CONSUME, 170, 190, 1.8 times faster",
+        "CONSUME, 40, 60, 2.0 times slower",
+        "CONSUME, 110, 900, No significant difference",
+        "CONSUME, 10, 90, No significant difference",
         "LATENCY, 170, 190, 1.8 times slower",
         "LATENCY, 40, 60, 2.0 times faster"
     })
@@ -88,7 +85,7 @@ class BenchmarkDocsGeneratorTest {
         addRound(workload, ComparisonResultLine.KAFKA, 1, Map.of(metric, 90.0));
         addRound(workload, ComparisonResultLine.KAFKA, 2, Map.of(metric, 110.0));
 
-        assertThat(tables().formatReadmeTable()).contains("| **" + expected + "** |");
+        assertThat(published().formatReadmeTable()).contains("| **" + expected + "** |");
     }
 
     @Test
@@ -103,7 +100,7 @@ class BenchmarkDocsGeneratorTest {
                                 ComparisonMetricNames.FAILURES, failures,
                                 ComparisonMetricNames.DUPLICATES, 0.0)));
 
-        assertThat(tables().formatReadmeTable()).contains("failed sends: 3");
+        assertThat(published().formatReadmeTable()).contains("failed sends: 3");
         assertThat(tables().allTables())
                 .contains("| Failed sends |", "- Duplicates: 0.")
                 .doesNotContain("| Duplicates |");
@@ -130,6 +127,125 @@ class BenchmarkDocsGeneratorTest {
         assertThat(new ComparisonResults(lines).forLatestCommit().lines())
                 .extracting(ComparisonResultLine::commit)
                 .containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "kafka, 200 90 110 90 90, false",
+        "argosy, 200 90 110 90 90, false",
+        "kafka, 100 100 100 131 131, false",
+        "kafka, 129 129 100 100 100, true",
+        "kafka, 100 100 300 100 100, true",
+        "kafka, 100, true",
+        "rabbitmq, 200 90 110 90 90, true"
+    })
+    void rowIsOmittedIfOneOfItsSystemsHasATrend(String system, String cpuOfRounds, boolean shown) {
+        String[] cpu = cpuOfRounds.split(" ", -1);
+        for (String name : List.of("argosy", "kafka", "rabbitmq")) {
+            for (int i = 0; i < cpu.length; i++) {
+                addRound(
+                        WORKLOAD,
+                        name,
+                        i + 1,
+                        Map.of(
+                                ComparisonMetricNames.MESSAGES_PER_SECOND,
+                                5.0,
+                                ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE,
+                                name.equals(system) ? Double.parseDouble(cpu[i]) : 1));
+            }
+        }
+
+        assertThat(published().formatReadmeTable().contains("| Kafka |")).isEqualTo(shown);
+        assertThat(published().formatBenchmarkTable())
+                .contains(shown ? "| Kafka |" : "1 KiB (Kafka)")
+                .doesNotContain(shown ? "1 KiB (Kafka)" : "| Kafka |");
+        assertThat(tables().allTables()).contains("| Kafka | 1 | 5 |");
+    }
+
+    @Test
+    void partialRunReplacesOnlyItsRowsAndEachRowNamesItsSetup(@TempDir Path root) throws IOException {
+        copyPages(root);
+        publishRun(root, "a", "1", Map.of("argosy", 10, "kafka", 777, "rabbitmq", 5));
+        publishRun(root, "b", "2", Map.of("argosy", 60, "kafka", 20));
+        // Neither a repeated publication nor a run of a single system changes a row.
+        publishRun(root, "b", "2", Map.of("argosy", 60, "kafka", 20));
+        publishRun(root, "c", "3", Map.of("argosy", 777));
+        publishRun(root, "c", "4", Map.of("kafka", 777));
+
+        assertThat(Files.readString(root.resolve("docs/reference/benchmarks.md")))
+                .contains(
+                        "| 60 (60–60) | Kafka | 20 (20–20) | 3.00 | 1 |",
+                        "| 10 (10–10) | RabbitMQ | 5 (5–5) | 2.00 | 2 |",
+                        "Setup 1: commit `b`, Linux 2.",
+                        "Setup 2: commit `a`, Linux 1.");
+        assertThat(Files.readAllLines(root.resolve(BenchmarkDocsGenerator.RESULTS_FILE)))
+                .hasSize(6)
+                .noneMatch(line -> line.contains("777"));
+    }
+
+    @Test
+    void eachRunOfOneCommitKeepsItsMachine() {
+        addRun("a", "1", Map.of("argosy", 1, "kafka", 1));
+        addRun("a", "2", Map.of());
+
+        assertThat(new PublishedTables(new ComparisonResults(lines).forLatestCommit(), DocumentationLanguage.ENGLISH)
+                        .formatBenchmarkTable())
+                .contains("Linux 1")
+                .doesNotContain("Linux 2");
+    }
+
+    @Test
+    void failoverRunReplacesOnlyItsPartsAndOmitsTheBaseline(@TempDir Path root) throws IOException {
+        copyPages(root);
+        Path published = root.resolve(BenchmarkDocsGenerator.FAILOVER_RESULTS_FILE);
+        Files.createDirectories(published.getParent());
+        Files.writeString(published, """
+                {"part":"kafka","commit":"a","failure":"KILL_LEADER"}
+                {"part":"connections","commit":"b","build":"b","clients":777}
+                """);
+        Path run = Files.writeString(root.resolve("run"), """
+                {"part":"connections","commit":"b","build":"a","clients":777}
+                {"part":"connections","commit":"b","build":"b","clients":9,"sent":8,"seconds":1.5}
+                {"part":"connections","commit":"b","build":"b","clients":9,"sent":9,"seconds":2.5}
+                """);
+
+        BenchmarkDocsGenerator.publishFailover(root, FailoverTables.read(run));
+
+        assertThat(Files.readString(root.resolve("docs/operate/failover.md")))
+                .contains("Pauses with Kafka", "| `b` | 9 | 8 | 2.5 (2) |")
+                .doesNotContain("777");
+    }
+
+    private static void copyPages(Path root) throws IOException {
+        for (Path page : BenchmarkDocsGenerator.generate(ROOT).keySet()) {
+            Path copy = root.resolve(ROOT.relativize(page));
+            Files.createDirectories(copy.getParent());
+            Files.copy(page, copy);
+        }
+    }
+
+    private void publishRun(Path root, String commit, String started, Map<String, Integer> rates) throws IOException {
+        lines.clear();
+        addRun(commit, started, rates);
+        BenchmarkDocsGenerator.publish(root, new ComparisonResults(lines));
+    }
+
+    /** The machine's kernel version is the start time, so that each run has another machine. */
+    private void addRun(String commit, String started, Map<String, Integer> rates) {
+        lines.add(new ComparisonResultLine(
+                Kind.MACHINE,
+                commit,
+                started,
+                ComparisonWorkload.DISK,
+                "machine",
+                0,
+                Map.of(),
+                Map.of("kernel", started)));
+        rates.forEach((system, rate) -> addRounds(commit, started, system, rate.doubleValue()));
+    }
+
+    private PublishedTables published() {
+        return new PublishedTables(new ComparisonResults(lines), DocumentationLanguage.ENGLISH);
     }
 
     private ComparisonTables tables() {

@@ -70,12 +70,13 @@ class BrokerComparisonRunnerTest {
 
     @Test
     void readmeShowsSevenRowsOfAFullRun() throws Exception {
-        ComparisonTables tables = new ComparisonTables(run(Part.values()), DocumentationLanguage.ENGLISH);
+        ComparisonResults results = run(Part.values());
+        var tables = new PublishedTables(results, DocumentationLanguage.ENGLISH);
 
         assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
-                .hasSize(7)
-                .noneMatch(line -> line.contains("not measured"));
-        assertThat(tables.allTables()).contains("| RabbitMQ | 5 |");
+                .hasSize(7);
+        assertThat(new ComparisonTables(results, DocumentationLanguage.ENGLISH).allTables())
+                .contains("| RabbitMQ | 5 |");
     }
 
     @Test
@@ -132,8 +133,8 @@ class BrokerComparisonRunnerTest {
         assertThat(results.linesMatching(Kind.WARM_UP, ComparisonWorkload.CONSUME, KAFKA))
                 .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
                 .containsExactly(600.0);
-        var tables = new ComparisonTables(results, DocumentationLanguage.ENGLISH);
-        for (String table : List.of(tables.formatSummaryTable(), tables.formatReadmeTable())) {
+        var tables = new PublishedTables(results, DocumentationLanguage.ENGLISH);
+        for (String table : List.of(tables.formatBenchmarkTable(), tables.formatReadmeTable())) {
             assertThat(table.lines().filter(line -> line.contains("; warm-up incomplete")))
                     .singleElement()
                     .asString()

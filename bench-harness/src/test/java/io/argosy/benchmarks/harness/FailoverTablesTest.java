@@ -34,6 +34,6 @@ class FailoverTablesTest {
         assertThat(format(directory, """
                 {'part':'kafka','commit':'a','failure':'FREEZE_LEADER','pauses':{'KAFKA':{}},'unrecovered':['KAFKA']}
                 {'part':'overload','commit':'b','client':'GRPC','sustainable':200,'goodput':50,'latencyRecoverySeconds':-1}
-                """)).contains("† |", "ended before its check", "| 25% | 0 s | Not recovered |");
+                """)).contains("† |", "were not checked", "| 25% | 0 s | Not recovered |");
     }
 }

@@ -92,7 +92,6 @@ final class LimitsTable {
                     "Total size of waiting delayed and half messages per broker group",
                     Unit.BYTES,
                     "broker.leader.retention.PendingMessageBudget#BYTES_MAX"),
-            new Limit("Size of an atomic send", Unit.BYTES, "broker.leader.publish.AtomicSendPublisher#BYTES_MAX"),
             new Limit("Topics in an atomic send", Unit.COUNT, "broker.leader.publish.AtomicSendPublisher#TOPICS_MAX"),
             new Limit("Characters in a topic name", Unit.COUNT, "wire.name.ResourceNames#TOPIC_CHARS_MAX"),
             new Limit("Characters in a consumer group name", Unit.COUNT, "wire.name.ResourceNames#GROUP_CHARS_MAX"),

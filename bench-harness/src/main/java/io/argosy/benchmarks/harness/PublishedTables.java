@@ -1,0 +1,167 @@
+package io.argosy.benchmarks.harness;
+
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.RABBITMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.harness.ComparisonTables.format;
+import static io.argosy.benchmarks.harness.ComparisonTables.formatHeader;
+import static io.argosy.benchmarks.harness.ComparisonTables.formatNumber;
+import static io.argosy.benchmarks.harness.ComparisonTables.formatRow;
+
+import io.argosy.benchmarks.MedianAndRange;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Formats the tables of the README and the benchmark page. Neither shows the figures of a row with a trend. */
+final class PublishedTables {
+
+    private record Headline(ComparisonWorkload workload, String other, String english, String chinese) {}
+
+    /** The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. */
+    private static final List<Headline> HEADLINES = List.of(
+            new Headline(
+                    ComparisonWorkload.PRODUCER_TOOL_DEFAULTS,
+                    KAFKA,
+                    "Kafka's producer with default settings, 1 KiB",
+                    "Kafka 生产者，默认配置，1 KiB"),
+            new Headline(
+                    ComparisonWorkload.PRODUCER_TOOL,
+                    KAFKA,
+                    "Kafka's producer tuned for large batches, 1 KiB",
+                    "Kafka 生产者，调优为大批次，1 KiB"),
+            new Headline(
+                    ComparisonWorkload.CONSUMER_TOOL,
+                    KAFKA,
+                    "Kafka's consumer reading a backlog, 1 KiB",
+                    "Kafka 消费者读取堆积的消息，1 KiB"),
+            new Headline(
+                    ComparisonWorkload.LATENCY,
+                    KAFKA,
+                    "Latency at 2,000 sends per second, 1 KiB",
+                    "每秒发送 2,000 条时的延迟，1 KiB"),
+            new Headline(ComparisonWorkload.CONSUME, KAFKA, "Send, consume and acknowledge, 1 KiB", "发送、消费并确认，1 KiB"),
+            new Headline(
+                    ComparisonWorkload.CONSUME, RABBITMQ, "Send, consume and acknowledge, 1 KiB", "发送、消费并确认，1 KiB"),
+            new Headline(
+                    ComparisonWorkload.SINGLE_SENDS_10,
+                    ROCKETMQ,
+                    "RocketMQ's producer without batches, 10 B",
+                    "RocketMQ 生产者单条发送，10 B"));
+
+    private final ComparisonResults results;
+    private final DocumentationLanguage language;
+
+    PublishedTables(ComparisonResults results, DocumentationLanguage language) {
+        this.results = results;
+        this.language = language;
+    }
+
+    /** Returns each row with the number of its setup, then the setups, and then the names of the omitted rows. */
+    String formatBenchmarkTable() {
+        StringBuilder text = new StringBuilder(formatHeader(append(
+                new ComparisonTables(results, language).summaryLabels(), language.selectTranslation("Setup", "环境"))));
+        List<String> setups = new ArrayList<>();
+        StringBuilder omitted = new StringBuilder();
+        for (ComparisonRow row : results.rows()) {
+            ComparisonTables tables = tablesOf(row);
+            if (row.hasTrend()) {
+                omitted.append(format("- %s (%s)\n", tables.title(row.workload()), tables.displayName(row.other())));
+                continue;
+            }
+            String setup = tables.describeSetup();
+            for (String metric : row.workload().summaryMetrics()) {
+                if (!setups.contains(setup)) {
+                    setups.add(setup);
+                }
+                text.append(formatRow(append(
+                        tables.summaryCells(row.workload(), row.other(), metric),
+                        Integer.toString(setups.indexOf(setup) + 1))));
+            }
+        }
+        text.append('\n');
+        for (int i = 0; i < setups.size(); i++) {
+            text.append(format(language.selectTranslation("- Setup %d: %s.\n", "- 环境 %d：%s。\n"), i + 1, setups.get(i)));
+        }
+        if (!omitted.isEmpty()) {
+            text.append(language.selectTranslation(
+                            "\nThese rows are omitted because their rounds show a [trend](#method):\n\n",
+                            "\n以下各行的轮次呈现[趋势](#测量方法)，因此省略：\n\n"))
+                    .append(omitted);
+        }
+        return text.toString();
+    }
+
+    /** Returns the main comparisons, each with its result in words, and two lines of notes. */
+    String formatReadmeTable() {
+        StringBuilder text = new StringBuilder(formatHeader(List.of(
+                language.selectTranslation("Compared with", "对比对象"),
+                language.selectTranslation("Workload", "负载"),
+                language.selectTranslation("Argosy's result", "Argosy 的结果"),
+                language.selectTranslation("Medians, Argosy first", "中位数（Argosy 在前）"))));
+        Set<String> setups = new LinkedHashSet<>();
+        for (Headline headline : HEADLINES) {
+            results.row(headline.workload, headline.other)
+                    .filter(row -> !row.hasTrend())
+                    .ifPresent(row -> {
+                        text.append(
+                                formatReadmeRow(language.selectTranslation(headline.english, headline.chinese), row));
+                        setups.add(tablesOf(row).describeSetup());
+                    });
+        }
+        return text + format(language.selectTranslation("""
+
+                Each system has three replicas. Argosy and RabbitMQ fsync before they acknowledge; Kafka and RocketMQ do not.
+                `scripts/bench-compare.sh` ran everything on one machine: %s.
+                """, """
+
+                每个系统都有三个副本。Argosy 和 RabbitMQ 在确认之前执行 fsync，Kafka 和 RocketMQ 则不执行。
+                `scripts/bench-compare.sh` 在一台机器上运行全部进程：%s。
+                """), String.join("; ", setups));
+    }
+
+    private String formatReadmeRow(String title, ComparisonRow row) {
+        ComparisonWorkload workload = row.workload();
+        String metric = workload.summaryMetrics().get(0);
+        MedianAndRange ours =
+                row.results().medianAndRange(workload, ARGOSY, metric).orElseThrow();
+        MedianAndRange theirs =
+                row.results().medianAndRange(workload, row.other(), metric).orElseThrow();
+        boolean isLatency = metric.equals(ComparisonMetricNames.P99);
+        String medians = format(
+                isLatency
+                        ? language.selectTranslation("p99 of %s and %s ms", "p99 为 %s 与 %s ms")
+                        : language.selectTranslation("%s and %s messages/s", "每秒 %s 与 %s 条"),
+                formatNumber(metric, ours.median()),
+                formatNumber(metric, theirs.median()));
+        ComparisonTables tables = tablesOf(row);
+        String result = describeDifference(ours, theirs, isLatency)
+                + tables.formatFailedSends(workload, ARGOSY)
+                + tables.formatCaveats(workload, ARGOSY, row.other());
+        return formatRow(List.of(tables.displayName(row.other()), title, result, medians));
+    }
+
+    private String describeDifference(MedianAndRange ours, MedianAndRange theirs, boolean lowerIsFaster) {
+        if (ours.min() <= theirs.max() && theirs.min() <= ours.max()) {
+            return language.selectTranslation("**No significant difference**", "**无显著差异**");
+        }
+        double ratio = ours.median() / theirs.median();
+        boolean faster = lowerIsFaster ? ratio < 1 : ratio > 1;
+        return format(
+                faster
+                        ? language.selectTranslation("**%.1f times faster**", "**更快，速度是对方的 %.1f 倍**")
+                        : language.selectTranslation("**%.1f times slower**", "**更慢，对方的速度是其 %.1f 倍**"),
+                Math.max(ratio, 1 / ratio));
+    }
+
+    private ComparisonTables tablesOf(ComparisonRow row) {
+        return new ComparisonTables(row.results(), language);
+    }
+
+    private static List<String> append(List<String> cells, String last) {
+        return Stream.concat(cells.stream(), Stream.of(last)).toList();
+    }
+}
