@@ -79,7 +79,9 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
             List<DiagnosticFile> files = new ArrayList<>();
             int leftChars = TOTAL_CHARS_MAX;
             for (Map.Entry<String, String> source : contentsByFileName().entrySet()) {
-                String text = redactor.redact(source.getValue(), Math.max(0, Math.min(FILE_CHARS_MAX, leftChars)));
+                String text = leftChars > 0
+                        ? redactor.redact(source.getValue(), Math.min(FILE_CHARS_MAX, leftChars))
+                        : SecretRedactor.TRUNCATED;
                 leftChars -= text.length();
                 files.add(DiagnosticFile.newBuilder()
                         .setName(source.getKey())
@@ -168,7 +170,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
         String text = new String(bytes, UTF_8);
         return bytes.length < CRASH_DUMP_BYTES_MAX
                 ? text
-                : text.substring(0, text.lastIndexOf('\n') + 1) + "[truncated]\n";
+                : text.substring(0, text.lastIndexOf('\n') + 1) + SecretRedactor.TRUNCATED;
     }
 
     private static byte[] read(Path file, int bytesMax) throws IOException {

@@ -14,6 +14,9 @@ import java.util.stream.Collectors;
  */
 public final class SecretRedactor {
 
+    /** The last line of a truncated text. */
+    public static final String TRUNCATED = "[truncated]\n";
+
     private static final String MASK = "[redacted]";
 
     /** The length of the shortest secret that is searched for. Shorter ones would match ordinary words and numbers. */
@@ -76,6 +79,6 @@ public final class SecretRedactor {
         String redacted = redact(text);
         return redacted.length() <= charsMax
                 ? redacted
-                : redacted.substring(0, redacted.lastIndexOf('\n', charsMax - 1) + 1) + "[truncated]\n";
+                : redacted.substring(0, redacted.lastIndexOf('\n', charsMax - 1) + 1) + TRUNCATED;
     }
 }

@@ -38,6 +38,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -213,13 +214,17 @@ final class OffsetForwarder {
     /** Returns the members that subscribe to the peer's topics. */
     private GroupGeneration membersAt(ClusterView view, Peer peer, String group) {
         GroupGeneration stored = progress.context().groupTable().generation(group);
+        Set<String> hosted = stored.members().stream()
+                .flatMap(member -> member.profile().topics().stream())
+                .distinct()
+                .filter(topic -> peer.topics().containsKey(topic)
+                        && isHost(view, Optional.of(peer.listing().uuid()), topic))
+                .collect(Collectors.toSet());
         List<Member> members = new ArrayList<>();
         for (Member member : stored.members()) {
             Profile profile = member.profile();
-            List<String> topics = profile.topics().stream()
-                    .filter(topic -> peer.topics().containsKey(topic)
-                            && isHost(view, Optional.of(peer.listing().uuid()), topic))
-                    .toList();
+            List<String> topics =
+                    profile.topics().stream().filter(hosted::contains).toList();
             String clientName = stored.isAssignedByBroker() ? profile.clientName() : "";
             Member copy = new Member(
                     member.id(),
