@@ -364,7 +364,10 @@ class CrashTest {
     @Tag("R63")
     void directAppendsSurviveAPowerFailureOrAKillInEveryOperation() throws IOException {
         long directWrites = 0;
-        for (int variant = 0; variant < 12; variant += LongRun.ENABLED ? 1 : 3) {
+        for (int variant = 0; variant < 12; variant++) {
+            if (!CaseSampler.includes(variant, 3)) {
+                continue;
+            }
             boolean finished = false;
             for (int failAt = 1; !finished; failAt++) {
                 Run run = new Run(variant * 10_000L + failAt, 96 << 10);
