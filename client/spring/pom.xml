@@ -102,17 +102,11 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- Runs only tests that -Dtest names, with the plain client and no cluster: plain and packed jars never meet. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <excludes>
-            <exclude>**/*</exclude>
-          </excludes>
-          <classpathDependencyExcludes>
-            <exclude>io.argosy:argosy-test</exclude>
-          </classpathDependencyExcludes>
+          <skip>true</skip>
         </configuration>
       </plugin>
       <!-- Runs all tests with the packed jars that an application has. In one JVM, Spring warms up only once. -->
