@@ -14,7 +14,7 @@ fi
 ensure_toolchain
 if [ ! -f tools/cli/target/argosy-cli/built ]; then
   . scripts/build.sh
-  build_argosy
+  build_jars
 fi
 example=$programs/$1.java
 shift

@@ -1,5 +1,6 @@
 # Sourced by the other scripts, after toolchain.sh. Builds Argosy, with progress output, if the build is missing or older
 # than the sources.
+. scripts/jvm.sh
 
 # Maven writes the stamp file, so a build that was started without these scripts is recognized too.
 argosy_is_built() {
@@ -30,23 +31,27 @@ fingerprint() {
 # A manual build of selected modules may omit chaos-tests. Only chaos runs and the packages need that module.
 chaos_tests_are_built() { compgen -G "chaos-tests/target/argosy-chaos-tests-*.jar" >/dev/null; }
 
-# build_argosy [CHECK]: builds the jars and the class archive.
-build_argosy() {
-  build_jars "$@"
-  build_class_archive
-}
-
 # build_jars [CHECK]: builds if the build is outdated or the command CHECK fails.
 build_jars() {
   if ! { argosy_is_built && "${1:-true}"; }; then
     echo "==> building Argosy (the first build downloads libraries, which takes a few minutes)"
     # The shaded jars for applications are not built, because no script runs them.
-    run_maven -pl tools/cli,chaos-tests package
+    MAVEN_OPTS="$(build_flags) ${MAVEN_OPTS:-}" run_maven -T 1C -pl tools/cli,chaos-tests package
   fi
 }
 
 # A failure to create the class archive is ignored, but Ctrl-C stops the script.
-build_class_archive() { scripts/class-archive.sh || [ $? -lt 128 ]; }
+build_class_archive() { has_archive_option || scripts/class-archive.sh || [ $? -lt 128 ]; }
+
+# Prints the JVM flags for a Maven process that compiles many modules.
+build_flags() {
+  printf '%s ' "$(huge_pages_flag) -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
+  # Growing the heap in steps takes a tenth of the build time. Type inference throws many deep exceptions.
+  printf '%s ' "-XX:InitialRAMPercentage=12 -XX:NewRatio=1 -XX:MaxTenuringThreshold=1 -XX:MetaspaceSize=256m -XX:MaxJavaStackTraceDepth=20"
+  # A whole build gains from the optimizing compiler if that takes only the hottest methods, and optimizes little.
+  printf '%s ' "-XX:TieredStopAtLevel=4 -XX:Tier4InvocationThreshold=15000 -XX:Tier4CompileThreshold=45000"
+  printf '%s ' "-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-DoEscapeAnalysis"
+}
 
 # run_maven ARGUMENT...: runs Maven on the selected modules and their dependencies, without compiling tests.
 run_maven() {

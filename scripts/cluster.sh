@@ -235,7 +235,6 @@ build_if_needed() {
   . scripts/toolchain.sh
   . scripts/build.sh
   argosy_is_built || { ensure_toolchain; build_jars; }
-  has_archive_option || build_class_archive
 }
 
 port_is_in_use() { true 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$1"; }

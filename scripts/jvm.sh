@@ -153,6 +153,8 @@ has_archive_option() {
 # archive from another build would also disable the JVM's default archive.
 class_archive() {
   ! has_archive_option || return 0
+  # In a source tree, a later build has replaced the archived classes.
+  [ ! "$1/built" -nt "$1/classes.jsa" ] || return 0
   if [ -f "$1/classes.jsa" ] && grep -qF "(build $java_build)" "$1/classes.made-by" 2>/dev/null; then
     if archive_has_profiles; then echo "-XX:AOTCache=$1/classes.jsa"; else echo "-XX:SharedArchiveFile=$1/classes.jsa"; fi
   fi

@@ -53,7 +53,8 @@ find_chaos_classes() {
     . scripts/toolchain.sh
     ensure_toolchain
     . scripts/build.sh
-    build_argosy chaos_tests_are_built
+    build_jars chaos_tests_are_built
+    build_class_archive
     chaos_classes="chaos-tests/target/chaos/lib/*:chaos-tests/target/classes"
     chaos_logback=chaos-tests/target/classes/logback.xml
   fi

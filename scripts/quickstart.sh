@@ -34,7 +34,7 @@ require_linux "$scripts"
 . scripts/toolchain.sh
 ensure_toolchain
 . scripts/build.sh
-build_argosy chaos_tests_are_built
+build_jars chaos_tests_are_built
 
 cluster_options=(--dir "$dir")
 [ -z "$base_port" ] || cluster_options+=(--base-port "$base_port")
@@ -43,7 +43,10 @@ scripts/cluster.sh start "${cluster_options[@]}"
 
 java=$(jdk_java)
 result=0
-"$java" -XX:+UseSerialGC -Xmx512m -Drocketmq.log.level=WARN -Duser.home="$(cd "$dir" && pwd)" \
+# The client ends before the optimizing compiler would pay, and leaves that CPU time to the servers.
+# shellcheck disable=SC2046
+"$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms256m -Xmx512m -XX:MetaspaceSize=128m $(huge_pages_flag) \
+  -Drocketmq.log.level=WARN -Duser.home="$(cd "$dir" && pwd)" \
   -cp "chaos-tests/target/chaos/lib/*:chaos-tests/target/classes" io.argosy.chaos.Quickstart \
   --home "$PWD" --dir "$dir" --base-port "${base_port:-0}" --messages "$messages" || result=$?
 
@@ -54,7 +57,9 @@ else
   echo "The cluster is still running."
   env "${caller_environment[@]}" scripts/cluster.sh profile "${cluster_options[@]}"
   cat <<EOF
-Kill its leader with:
+The times above include the warm-up of the JVMs. To measure throughput, run scripts/argosy bench produce.
+To make servers and commands start faster, run scripts/class-archive.sh once after each build.
+Kill the leader with:
   scripts/cluster.sh kill \$(scripts/cluster.sh leader ${cluster_options[*]}) ${cluster_options[*]}
 Stop it with:
   scripts/cluster.sh stop ${cluster_options[*]}

@@ -133,6 +133,7 @@ for module in $modules; do
   if grep -q "^$module .*IT " <<<"$tests"; then
     . scripts/build.sh
     { argosy_is_built && [ -d chaos-tests/target/classic-clients ]; } || run_maven -Pcompiled -pl chaos-tests pre-integration-test
+    # The ordinary run has too few starts to gain from a class archive.
     [[ ${properties[*]} != *-Dargosy.long=true* ]] || build_class_archive
   fi
   run_with_launcher "$module" || status=1

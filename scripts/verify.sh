@@ -94,6 +94,7 @@ options=("${defaults[@]}" ${seed:+"-Dargosy.firstSeed=$seed"} ${options[@]+"${op
 
 . scripts/toolchain.sh
 ensure_toolchain
+. scripts/build.sh
 . scripts/compile.sh
 # Like the servers, the tests need a locale in which the JVM can encode every file name.
 . scripts/jvm.sh
@@ -243,12 +244,7 @@ if [ "$build" = yes ]; then
   print_status "building"
   # Maven would keep the classes of deleted sources if scripts/test.sh has compiled them.
   [ ! -e target/prepared ] || run_build_tool IncrementalCompiler
-  # Growing the heap in steps takes a tenth of the build time. Type inference throws many deep exceptions.
-  build_flags="-XX:InitialRAMPercentage=12 -XX:NewRatio=1 -XX:MaxTenuringThreshold=1 -XX:MetaspaceSize=256m -XX:MaxJavaStackTraceDepth=20"
-  # A whole build gains from the optimizing compiler if that takes only the hottest methods, and optimizes little.
-  build_flags+=" -XX:TieredStopAtLevel=4 -XX:Tier4InvocationThreshold=15000 -XX:Tier4CompileThreshold=45000"
-  build_flags+=" -XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-DoEscapeAnalysis"
-  MAVEN_OPTS="$build_flags $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
+  MAVEN_OPTS="$(build_flags) $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
   await build
   [ -z "$failed" ] || finish
 fi

@@ -1,22 +1,19 @@
 package io.argosy.chaos;
 
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.rocketmq.client.apis.ClientException;
+import java.util.stream.Stream;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
@@ -32,9 +29,18 @@ import picocli.CommandLine.Option;
 public final class Quickstart implements Callable<Integer> {
 
     private static final String TOPIC = "quickstart";
-    private static final int SENDERS = 8;
-    private static final Duration NEW_LEADER_WAIT_MAX = Duration.ofSeconds(30);
+    private static final List<Integer> REPLICAS = List.of(1, 2, 3);
+    private static final int BATCH_SIZE = 32;
     private static final Duration RECEIVE_WAIT_MAX = Duration.ofMinutes(2);
+
+    /**
+     * Concurrent requests share network writes and fsyncs. Their number grows gradually, because servers that have just
+     * started would reject the maximum as an overload.
+     */
+    private static final int IN_FLIGHT_MIN = 96;
+
+    private static final int IN_FLIGHT_MAX = 256;
+    private static final int SENDS_PER_INCREASE = 16;
 
     @Option(names = "--home", required = true, description = "Source checkout")
     private Path home = Path.of(".");
@@ -64,36 +70,30 @@ public final class Quickstart implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         // The caller started the cluster, and the cluster keeps running after the demo.
-        ProcessCluster cluster = new ProcessCluster(home, folder, basePort, 3, Map.of());
+        ProcessCluster cluster = new ProcessCluster(home, folder, basePort, REPLICAS.size(), Map.of());
         String run = Long.toString(System.currentTimeMillis(), 36);
         RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("there is no leader"));
 
-        print(
-                "==> sending %,d messages with the RocketMQ gRPC client; replica %d is the leader",
-                messages, leaderBefore);
-        long startNanos = System.nanoTime();
-        CountDownLatch third = new CountDownLatch(messages / 3);
-        AtomicInteger next = new AtomicInteger();
-        ExecutorService senders = Executors.newFixedThreadPool(SENDERS);
+        CompletableFuture<Void> third = new CompletableFuture<>();
+        long startNanos;
         long killNanos;
         int leaderAfter;
         long sentNanos;
         try (Producer producer = client.producer(TOPIC)) {
-            for (int i = 0; i < SENDERS; i++) {
-                senders.execute(() -> send(producer, run, next, third));
-            }
-            third.await();
+            print(
+                    "==> sending %,d messages with the RocketMQ gRPC client; replica %d is the leader",
+                    messages, leaderBefore);
+            startNanos = System.nanoTime();
+            CompletableFuture<Void> sends = CompletableFuture.runAsync(() -> send(producer, run, third));
+            CompletableFuture.anyOf(third, sends).join();
             killNanos = System.nanoTime();
             cluster.kill(leaderBefore);
             print("==> %s replica %d killed with SIGKILL", elapsedText(startNanos, killNanos), leaderBefore);
-            leaderAfter = awaitNewLeader(cluster, leaderBefore);
+            leaderAfter = cluster.awaitReadyLeader(REPLICAS);
             print("==> %s replica %d is the leader", elapsedText(startNanos, System.nanoTime()), leaderAfter);
-            senders.shutdown();
-            senders.awaitTermination(5, TimeUnit.MINUTES);
+            sends.join();
             sentNanos = System.nanoTime();
-        } finally {
-            senders.shutdownNow();
         }
         print("==> %s all sent; restarting replica %d", elapsedText(startNanos, sentNanos), leaderBefore);
         cluster.restart(leaderBefore);
@@ -119,52 +119,68 @@ public final class Quickstart implements Callable<Integer> {
         return lost == 0 && failedSends.get() == 0 ? 0 : 1;
     }
 
-    private void send(Producer producer, String run, AtomicInteger next, CountDownLatch third) {
-        for (int i = next.getAndIncrement(); i < messages; i = next.getAndIncrement()) {
+    /** Returns when every send has ended, and completes {@code third} when a third of them have. */
+    private void send(Producer producer, String run, CompletableFuture<Void> third) {
+        Queue<CompletableFuture<?>> inFlight = new ArrayDeque<>();
+        for (int i = 0; i < messages; i++) {
             String body = run + "-" + i;
-            try {
-                producer.send(RocketMqClientFactory.message(TOPIC, body));
-                acks.record(System.nanoTime());
-                ackedMessages.add(body);
-            } catch (ClientException | RuntimeException e) {
-                failedSends.incrementAndGet();
-                print("    send failed: %s", e);
-            }
-            third.countDown();
-            int done = completedSends.incrementAndGet();
-            if (done % 2500 == 0) {
-                print("    sent %,d of %,d", done, messages);
-            }
+            inFlight.add(producer.sendAsync(RocketMqClientFactory.message(TOPIC, body))
+                    .thenRun(() -> {
+                        acks.record(System.nanoTime());
+                        ackedMessages.add(body);
+                    })
+                    .exceptionally(failure -> {
+                        failedSends.incrementAndGet();
+                        print("    send failed: %s", failure.getCause());
+                        return null;
+                    })
+                    .thenRun(() -> reportProgress(third)));
+            awaitAllBut(Math.min(IN_FLIGHT_MAX, IN_FLIGHT_MIN + i / SENDS_PER_INCREASE), inFlight);
+        }
+        awaitAllBut(0, inFlight);
+    }
+
+    private void reportProgress(CompletableFuture<Void> third) {
+        int done = completedSends.incrementAndGet();
+        if (done >= messages / 3) {
+            third.complete(null);
+        }
+        if (done % 2500 == 0) {
+            print("    sent %,d of %,d", done, messages);
         }
     }
 
-    private int awaitNewLeader(ProcessCluster cluster, int old) {
-        long deadline = System.nanoTime() + NEW_LEADER_WAIT_MAX.toNanos();
-        while (System.nanoTime() - deadline < 0) {
-            var leader = cluster.leader();
-            if (leader.isPresent() && leader.getAsInt() != old) {
-                return leader.getAsInt();
-            }
+    private static void awaitAllBut(int newest, Queue<CompletableFuture<?>> inFlight) {
+        while (inFlight.size() > newest) {
+            inFlight.remove().join();
         }
-        throw new IllegalStateException("no new leader within " + NEW_LEADER_WAIT_MAX.toSeconds() + " s");
     }
 
     private Set<String> receive(RocketMqClientFactory client, String run) throws Exception {
         Set<String> received = ConcurrentHashMap.newKeySet();
         long deadline = System.nanoTime() + RECEIVE_WAIT_MAX.toNanos();
         try (SimpleConsumer consumer = client.simpleConsumer("quickstart-" + run, TOPIC, Duration.ofSeconds(5))) {
+            Queue<CompletableFuture<?>> inFlight = new ArrayDeque<>();
             int shown = 0;
             while (!received.containsAll(ackedMessages) && System.nanoTime() - deadline < 0) {
-                List<CompletableFuture<Void>> confirmed = new ArrayList<>();
-                for (MessageView view : consumer.receive(32, Duration.ofSeconds(30))) {
-                    String body = StandardCharsets.UTF_8.decode(view.getBody()).toString();
-                    // Ignore messages that earlier runs left in the topic.
-                    if (body.startsWith(run) && !received.add(body)) {
-                        duplicates++;
+                // A receive request that finds no message would wait.
+                int requests =
+                        Math.max(1, Math.min(IN_FLIGHT_MAX, ackedMessages.size() - received.size()) / BATCH_SIZE);
+                List<CompletableFuture<List<MessageView>>> batches = Stream.generate(
+                                () -> consumer.receiveAsync(BATCH_SIZE, Duration.ofSeconds(30)))
+                        .limit(requests)
+                        .toList();
+                for (CompletableFuture<List<MessageView>> batch : batches) {
+                    for (MessageView view : batch.join()) {
+                        String body = RocketMqClientFactory.bodyOf(view);
+                        // Ignore messages that earlier runs left in the topic.
+                        if (body.startsWith(run) && !received.add(body)) {
+                            duplicates++;
+                        }
+                        inFlight.add(consumer.ackAsync(view));
                     }
-                    confirmed.add(consumer.ackAsync(view));
                 }
-                confirmed.forEach(CompletableFuture::join);
+                awaitAllBut(0, inFlight);
                 if (received.size() / 2500 > shown) {
                     shown = received.size() / 2500;
                     print("    received %,d of %,d", received.size(), ackedMessages.size());

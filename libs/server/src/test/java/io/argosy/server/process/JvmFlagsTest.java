@@ -3,7 +3,9 @@ package io.argosy.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -47,6 +49,23 @@ final class JvmFlagsTest {
 
         assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                 .contains("-XX:+Use" + collector + "GC");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "touch -t 200001010000 built, true", "touch built, false", "JAVA_OPTS=-Xshare:off, false"
+    })
+    void classArchiveIsUsedUnlessItIsOutdatedOrExcluded(String change, boolean used, @TempDir Path directory)
+            throws Exception {
+        String script = """
+                . ../../scripts/jvm.sh; find_java; cd "$1"
+                echo "(build $java_build)" >classes.made-by; touch -t 200101010000 classes.jsa
+                %s; class_archive .
+                """;
+        Process shell = new ProcessBuilder("sh", "-c", script.formatted(change), "sh", directory.toString()).start();
+        String flag = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(shell.waitFor()).isZero();
+        assertThat(flag.contains("classes.jsa")).isEqualTo(used);
     }
 
     @Test
