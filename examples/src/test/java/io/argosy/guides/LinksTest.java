@@ -68,6 +68,16 @@ final class LinksTest {
     }
 
     @Test
+    void indexLinksToEveryDecisionRecord() throws IOException {
+        String index = "docs/adr/README.md";
+        List<String> unlisted = new ArrayList<>(Manual.pagesIn("docs/adr"));
+        assertThat(unlisted.remove(index)).isTrue();
+        matches(LINK, textWithoutCode(Page.ROOT.resolve(index))).forEach(link -> unlisted.remove("docs/adr/" + link));
+
+        assertThat(unlisted).as("records to add to %s", index).isEmpty();
+    }
+
+    @Test
     void missingFilesAndAnchorsAreFound(@TempDir Path directory) throws IOException {
         Path page = Files.writeString(directory.resolve("a.md"), """
                 # 1. Run `argosy`, twice
