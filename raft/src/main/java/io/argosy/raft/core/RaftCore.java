@@ -1419,7 +1419,7 @@ public final class RaftCore {
         if (m.prevIndex() > log.lastIndex()
                 || gap.prevTermUnknown()
                 || hasTermConflictAt(m.prevIndex(), m.prevTerm())) {
-            rejectVote(from, m, gap);
+            rejectAppend(from, m, gap);
             return;
         }
         requirePrevTermMatchesIfCommitted(from, m.prevIndex(), m.prevTerm());
@@ -1441,7 +1441,7 @@ public final class RaftCore {
     }
 
     /** Rejects an append that does not match this log, with a hint of the index at which the leader should retry. */
-    private void rejectVote(ReplicaId from, AppendRequest m, LostTermGap gap) {
+    private void rejectAppend(ReplicaId from, AppendRequest m, LostTermGap gap) {
         long prev = m.prevIndex();
         // Search backward for the last index at which both logs may match. The result need not be lower than the commit
         // index, because committed entries always match.

@@ -654,7 +654,7 @@ final class SegmentedLog implements RaftLog {
      * each time, so that a crash leaves no gap in the log.
      */
     private void deleteSegmentsNewestFirst(long fromIndex) throws IOException {
-        List<Long> left = logDirectory(fromIndex, Long.MAX_VALUE);
+        List<Long> left = listSegmentStarts(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
             deleteSegmentAndIndexFiles(left.get(i));
             disk.syncDirectory(directory);
@@ -665,7 +665,7 @@ final class SegmentedLog implements RaftLog {
      * Returns the first log index of each segment file that starts within the range, in ascending order. Lists the
      * directory, so unreadable files are included.
      */
-    private List<Long> logDirectory(long fromIndex, long toIndex) throws IOException {
+    private List<Long> listSegmentStarts(long fromIndex, long toIndex) throws IOException {
         List<Long> firsts = new ArrayList<>();
         for (String name : disk.list(directory)) {
             LogSegment.parseFirstIndex(name)
@@ -785,7 +785,7 @@ final class SegmentedLog implements RaftLog {
                 gone.releaseLogReference();
             }
             spares.recycle(all.subList(0, dropped));
-            List<Long> others = logDirectory(0, from - 1);
+            List<Long> others = listSegmentStarts(0, from - 1);
             if (!others.isEmpty()) {
                 for (long old : others) {
                     deleteSegmentAndIndexFiles(old);
@@ -825,7 +825,7 @@ final class SegmentedLog implements RaftLog {
             configs = config.map(List::of).orElse(List.of());
             corruption.clearCorruptionFrom(0);
             preallocator.close();
-            for (long first : logDirectory(0, Long.MAX_VALUE)) {
+            for (long first : listSegmentStarts(0, Long.MAX_VALUE)) {
                 deleteSegmentAndIndexFiles(first);
             }
             disk.syncDirectory(directory);
@@ -978,7 +978,7 @@ final class SegmentedLog implements RaftLog {
         Path path = directory.resolve(LogSegment.baseFileName(from) + LogSegment.SUFFIX);
         // Delete other segment files that start inside the replaced index range, so that recovery does not find them
         // later. Such files exist if their headers were unreadable.
-        List<Long> unreadable = logDirectory(from + 1, to);
+        List<Long> unreadable = listSegmentStarts(from + 1, to);
         for (long first : unreadable) {
             deleteSegmentAndIndexFiles(first);
         }
