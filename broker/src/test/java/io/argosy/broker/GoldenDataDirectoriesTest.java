@@ -82,7 +82,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
         LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
-        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2027-01-01T02:00:00Z");
+        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2027-01-01T02:00:00Z"),
+        LEVEL_21_RELEASE("level-21/release-with-backup", FlushMode.FSYNC, "2027-01-02T06:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -109,7 +110,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     /** The ordinary run starts clusters on the data of this version, and only reads that of the others. */
-    private static final GoldenVersion LAST_RELEASE = GoldenVersion.LEVEL_20_WITH_BACKUP;
+    private static final GoldenVersion LAST_RELEASE = GoldenVersion.LEVEL_21_RELEASE;
 
     private static final Pattern DERIVED_PROGRESS = Pattern.compile("^(progress .*) base \\d+ above \\d+(.*) lag \\d+");
 
@@ -280,7 +281,7 @@ final class GoldenDataDirectoriesTest {
             }
         }
         try (LocalCluster cluster = reopen(written, restored, 1)) {
-            assertApplicationsResume(written, cluster);
+            assertApplicationsResume(written, cluster, /* isRestored= */ true);
         }
     }
 
@@ -360,7 +361,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel21DataKeepsRestorePointsCommitEpochsAndKafkaGroupNames() throws Exception {
-        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21, 1)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21_RELEASE, 1)) {
             ReplicatedState state = replica.replicated();
 
             assertThat(state.restores().points().firstIndexAfter(0)).isPresent();
@@ -372,7 +373,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel21DataKeepsCompactionSettingsAndTransactions() throws Exception {
-        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21, 1)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21_RELEASE, 1)) {
             ReplicatedState state = replica.replicated();
             TopicView topic =
                     state.topics().topic(GoldenLevel21Features.COMPACTED_TOPIC).orElseThrow();
@@ -383,7 +384,8 @@ final class GoldenDataDirectoriesTest {
                     .containsExactly(false, true);
             assertThat(state.transactions().open().values())
                     .map(TransactionalProducer::transactionalId)
-                    .containsExactly(GoldenLevel21Features.TRANSACTIONAL_ID);
+                    .containsExactlyInAnyOrder(
+                            GoldenLevel21Features.TRANSACTIONAL_ID, GoldenKafkaTopics.TRANSACTIONAL_ID);
             assertThat(state.transactions().hasStagedOffset(GoldenLevel21Features.TRANSACTION_QUEUE))
                     .isTrue();
             assertThat(state.consumerGroups().committedOffset(GoldenLevel21Features.TRANSACTION_QUEUE))
@@ -394,8 +396,15 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
+    void featureLevel21DataKeepsGapsATruncationInsideABatchAndATransactionThatCanCommit() throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21_RELEASE, 1)) {
+            GoldenKafkaTopics.assertStoredIn(replica);
+        }
+    }
+
+    @Test
     void featureLevel21DataKeepsStartOffsetsHistoryFilesAndRetentionSettings() throws Exception {
-        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21, 2)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21_RELEASE, 2)) {
             List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
             TopicView topic = state.topics().topic(GoldenLevel21Features.TOPIC).orElseThrow();
@@ -540,7 +549,8 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
-    private static void assertApplicationsResume(GoldenVersion written, LocalCluster cluster) throws Exception {
+    private static void assertApplicationsResume(GoldenVersion written, LocalCluster cluster, boolean isRestored)
+            throws Exception {
         try (ArgosyClient client = GoldenFeatures.superuserClient(cluster)) {
             GoldenApplications applications = new GoldenApplications(cluster, client);
             assertThat(applications.receiveBodies("travellers", GoldenLevel16Features.TOPIC, 2))
@@ -549,6 +559,11 @@ final class GoldenDataDirectoriesTest {
             if (written.isAtLeast(GoldenVersion.LEVEL_20_WITH_BACKUP)) {
                 applications.assertWorkResumes();
             }
+        }
+        if (written.isAtLeast(GoldenVersion.LEVEL_21_RELEASE)) {
+            var login = KafkaAdminClient.loginSettings(
+                    cluster.broker(cluster.awaitLeader()), GoldenFeatures.USER, GoldenFeatures.SECRET);
+            new GoldenKafkaTopics(login).assertWorkResumes(isRestored);
         }
     }
 
@@ -623,7 +638,7 @@ final class GoldenDataDirectoriesTest {
                 raiseFeatureLevel(cluster);
                 if (written.isAtLeast(GoldenVersion.LEVEL_20_WITH_BACKUP)) {
                     GoldenApplications.assertKafkaMemberKeepsItsAssignment(cluster);
-                    assertApplicationsResume(written, cluster);
+                    assertApplicationsResume(written, cluster, /* isRestored= */ false);
                 }
                 assertLeasedAndDelayedMessagesAreDeliveredWhenDue(cluster);
             }
@@ -631,6 +646,8 @@ final class GoldenDataDirectoriesTest {
         }
         List<String> old = new ArrayList<>(readExpectedLines("view-2"));
         old.removeIf(line -> !line.startsWith("topic") && !line.startsWith("message"));
+        // Advancing the clock has made a compaction of this topic due.
+        old.removeIf(line -> line.startsWith("message " + GoldenLevel21Features.COMPACTED_TOPIC));
         for (int id = 1; id <= 3; id++) {
             copyHistoryFiles(id % 3 + 1, id);
             try (StoppedReplica replica = open(id, written.flush)) {

@@ -16,6 +16,7 @@ import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Filter;
 import io.argosy.client.Message;
@@ -62,6 +63,9 @@ final class GoldenFeatures {
 
     void writeSampleData(boolean withSearchFiles) throws Exception {
         writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
+        // A forced recovery stores its index for Kafka transactions only if a transactional ID exists.
+        var forgotten = new TransactionCommand.Claim("forgotten", -1, (short) -1);
+        writer.commit(TransactionCommand.init(GoldenWriter.now(), forgotten, 2100, 60_000, 0));
         writer.commit(new MarkRestored(GoldenWriter.now(), 0, Optional.empty(), true));
         writer.commit(
                 new CreateTopic(GoldenWriter.now(), "steps", 2, LONG_RETENTION, FullLogPolicy.REFUSE, TopicType.FIFO));

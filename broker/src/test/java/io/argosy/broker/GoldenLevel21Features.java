@@ -61,7 +61,9 @@ record GoldenLevel21Features(GoldenWriter writer, LocalCluster cluster) {
     void writeSampleData() throws Exception {
         writeTruncatedTopic();
         writeTransactions();
-        long term = cluster.broker(cluster.awaitLeader()).node().status().term();
+        Broker leader = cluster.broker(cluster.awaitLeader());
+        new GoldenKafkaTopics(Map.of("bootstrap.servers", leader.clientAddress().toString())).writeSampleData(leader);
+        long term = leader.node().status().term();
         writer.commit(new StoreMembers(
                 new StoreGeneration(
                         GoldenWriter.now(), term, ASSIGNED_GROUP, ASSIGNED_GENERATION, GoldenLevel20Features.EPOCH),
