@@ -3,7 +3,7 @@ package io.argosy.broker.state.command;
 import java.util.function.ToIntFunction;
 
 /** Finds enum constants by the codes with which they are stored. */
-final class EnumCodes {
+public final class EnumCodes {
 
     private EnumCodes() {}
 
@@ -13,7 +13,7 @@ final class EnumCodes {
      * @param what names the enum in the error message
      * @throws IllegalArgumentException if no constant has this code
      */
-    static <E> E find(E[] constants, ToIntFunction<E> codeOf, byte code, String what) {
+    public static <E> E find(E[] constants, ToIntFunction<E> codeOf, int code, String what) {
         for (E constant : constants) {
             if (codeOf.applyAsInt(constant) == code) {
                 return constant;

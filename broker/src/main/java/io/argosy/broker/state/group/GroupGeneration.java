@@ -3,6 +3,7 @@ package io.argosy.broker.state.group;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import io.argosy.broker.state.command.EnumCodes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +27,20 @@ public record GroupGeneration(
 
     /** The progress of a rebalance. */
     public enum Phase {
-        STABLE,
-        JOINING,
-        ASSIGNING;
+        STABLE(0),
+        JOINING(1),
+        ASSIGNING(2);
 
         /** The index is the stored code. */
-        private static final List<Phase> BY_CODE = List.of(STABLE, JOINING, ASSIGNING);
+        private final int code;
+
+        Phase(int code) {
+            this.code = code;
+        }
+
+        static Phase ofCode(int code) {
+            return EnumCodes.find(values(), phase -> phase.code, code, "phase of a consumer group");
+        }
     }
 
     /** An assignment strategy that a member supports, with the member's input for it. */
@@ -90,7 +99,7 @@ public record GroupGeneration(
 
     void writeTo(CodedOutputStream out) throws IOException {
         out.writeUInt32NoTag(number);
-        out.writeUInt32NoTag(Phase.BY_CODE.indexOf(phase));
+        out.writeUInt32NoTag(phase.code);
         writeTexts(out, List.of(protocolType, protocol, assignorId));
         out.writeUInt32NoTag(members.size());
         for (Member member : members) {
@@ -118,7 +127,7 @@ public record GroupGeneration(
     static GroupGeneration readFrom(CodedInputStream in) throws IOException {
         return new GroupGeneration(
                 in.readUInt32(),
-                Phase.BY_CODE.get(in.readUInt32()),
+                Phase.ofCode(in.readUInt32()),
                 in.readString(),
                 in.readString(),
                 in.readString(),

@@ -2,6 +2,7 @@ package io.argosy.broker.state.history;
 
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.CommandCodec;
+import io.argosy.broker.state.command.EnumCodes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -23,12 +24,22 @@ public record HistoryFile(
         long lastLogIndex,
         List<TopicPart> topics) {
 
-    /** The package documentation lists the transitions. The order of the constants is stored. */
+    /** The package documentation lists the transitions. The codes are stored. */
     public enum State {
-        STAGED,
-        LIVE,
-        RETIRED,
-        LOST
+        STAGED(0),
+        LIVE(1),
+        RETIRED(2),
+        LOST(3);
+
+        private final byte code;
+
+        State(int code) {
+            this.code = (byte) code;
+        }
+
+        static State ofCode(byte code) {
+            return EnumCodes.find(values(), each -> each.code, code, "state of a history file");
+        }
     }
 
     /**
@@ -76,7 +87,7 @@ public record HistoryFile(
                 .putLong(name.id())
                 .putInt(name.sizeBytes())
                 .putInt(name.checksum())
-                .put((byte) List.of(State.values()).indexOf(state))
+                .put(state.code)
                 .putLong(commitIndex)
                 .putInt(filterPosition)
                 .putLong(firstLogIndex)
@@ -89,7 +100,7 @@ public record HistoryFile(
     static HistoryFile decode(ByteBuffer in) {
         return new HistoryFile(
                 new HistoryFileName(in.getLong(), in.getInt(), in.getInt()),
-                State.values()[in.get()],
+                State.ofCode(in.get()),
                 in.getLong(),
                 in.getInt(),
                 in.getLong(),

@@ -21,7 +21,7 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.xxhash.XXHashFactory;
 
 /**
- * The compression codecs of record batches, in the order of their codes. Consumers decompress a stored batch themselves,
+ * The compression codecs of record batches. Consumers decompress a stored batch themselves,
  * and one that they cannot read would block its queue. The decoders therefore accept only forms that all clients read.
  */
 public enum RecordCodec {
@@ -44,8 +44,12 @@ public enum RecordCodec {
     }
 
     static RecordCodec ofCode(int code) {
-        InvalidBatchException.require(code < VALUES.length, "the compression codec is unknown");
-        return VALUES[code];
+        for (RecordCodec codec : VALUES) {
+            if (codec.code == code) {
+                return codec;
+            }
+        }
+        throw new InvalidBatchException(InvalidBatchException.Problem.INVALID, "the compression codec is unknown");
     }
 
     /** Returns the decompressed bytes: a view of the target, or the source itself if it is not compressed. */

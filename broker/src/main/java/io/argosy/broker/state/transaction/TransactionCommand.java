@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.CommandCodec;
+import io.argosy.broker.state.command.EnumCodes;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
@@ -36,15 +37,25 @@ public record TransactionCommand(
 
     public static final long NO_PRODUCER = -1;
 
-    /** The order of the constants is stored. */
+    /** The codes are stored. */
     public enum Step {
-        INIT,
-        BEGIN,
-        STAGE_OFFSETS,
-        COMMIT,
-        ABORT,
+        INIT(0),
+        BEGIN(1),
+        STAGE_OFFSETS(2),
+        COMMIT(3),
+        ABORT(4),
         /** Aborts the transaction with the given begin index and fences its producer, after a timeout or for an operator. */
-        FORCE_ABORT
+        FORCE_ABORT(5);
+
+        private final byte code;
+
+        Step(int code) {
+            this.code = (byte) code;
+        }
+
+        static Step ofCode(byte code) {
+            return EnumCodes.find(values(), each -> each.code, code, "transaction step");
+        }
     }
 
     /** The producer that a request claims to come from. */
@@ -144,7 +155,7 @@ public record TransactionCommand(
                 ? ByteBuffer.allocate(0)
                 : toProgress(timestampMillis, offsets).encode();
         return CommandCodec.allocate(this, 42 + id.length + progress.remaining())
-                .put((byte) List.of(Step.values()).indexOf(step))
+                .put(step.code)
                 .put((byte) (newProtocol ? 1 : 0))
                 .putLong(producerId)
                 .putShort(epoch)
@@ -165,7 +176,7 @@ public record TransactionCommand(
             ByteBuffer progress = in.duplicate().position(in.position() + 42 + id.length);
             return new TransactionCommand(
                     millis,
-                    Step.values()[in.get()],
+                    Step.ofCode(in.get()),
                     in.get() == 1,
                     new String(id, UTF_8),
                     in.getLong(),

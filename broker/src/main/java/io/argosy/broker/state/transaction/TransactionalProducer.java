@@ -1,7 +1,7 @@
 package io.argosy.broker.state.transaction;
 
+import io.argosy.broker.state.command.EnumCodes;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * What is remembered of a transactional ID.
@@ -24,13 +24,23 @@ public record TransactionalProducer(
         long beginIndex,
         long beginMillis) {
 
-    /** The order of the constants is stored. */
+    /** The codes are stored. */
     public enum State {
-        EMPTY,
-        OPEN,
-        COMMITTED,
-        ABORTED,
-        FORCE_ABORTED
+        EMPTY(0),
+        OPEN(1),
+        COMMITTED(2),
+        ABORTED(3),
+        FORCE_ABORTED(4);
+
+        private final byte code;
+
+        State(int code) {
+            this.code = (byte) code;
+        }
+
+        static State ofCode(byte code) {
+            return EnumCodes.find(values(), each -> each.code, code, "state of a transactional producer");
+        }
     }
 
     public boolean isCurrent(long claimedId, short claimedEpoch) {
@@ -128,7 +138,7 @@ public record TransactionalProducer(
                 .putInt(timeoutMillis)
                 .putLong(userHash)
                 .putLong(issueIndex)
-                .put((byte) List.of(State.values()).indexOf(state))
+                .put(state.code)
                 .putLong(beginIndex)
                 .putLong(beginMillis);
     }
@@ -143,7 +153,7 @@ public record TransactionalProducer(
                 in.getInt(),
                 in.getLong(),
                 in.getLong(),
-                State.values()[in.get()],
+                State.ofCode(in.get()),
                 in.getLong(),
                 in.getLong());
     }
