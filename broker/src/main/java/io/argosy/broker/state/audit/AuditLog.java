@@ -3,6 +3,7 @@ package io.argosy.broker.state.audit;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -31,8 +32,6 @@ public final class AuditLog implements CommandApplier {
 
     /** The number of retained events in the old format, in which all categories share one limit. */
     public static final int EVENTS_MAX = 10_000;
-
-    private static final byte[] KEY_PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
 
     // The possible last bytes of a key in the stored audit log. The byte tells whether the row holds an event or the
     // event's outcome. It also tells whether the event has a bucket, which is a category with its own retention limit.
@@ -210,15 +209,15 @@ public final class AuditLog implements CommandApplier {
     }
 
     private static byte[] rowKey(long number, byte part) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + Long.BYTES + 1)
-                .put(KEY_PREFIX)
+        return KeyRange.AUDIT_EVENTS
+                .newKey(Long.BYTES + 1)
                 .putLong(number)
                 .put(part)
                 .array();
     }
 
     private static long eventNumberOf(byte[] key) {
-        return ByteBuffer.wrap(key).getLong(KEY_PREFIX.length);
+        return KeyRange.AUDIT_EVENTS.suffixOf(key).getLong();
     }
 
     private static byte rowTypeOf(byte[] key) {

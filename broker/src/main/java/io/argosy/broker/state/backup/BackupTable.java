@@ -13,11 +13,10 @@ import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,8 +31,6 @@ public final class BackupTable implements CommandApplier {
 
     /** The maximum number of backup gaps that the replicated state remembers. All replicas must use the same limit. */
     static final int GAPS_MAX = 64;
-
-    private static final byte[] STATE_ROW_KEY = "backup".getBytes(StandardCharsets.US_ASCII);
 
     private final FeatureLevel features;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -58,7 +55,7 @@ public final class BackupTable implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        state = store.get(Family.META, STATE_ROW_KEY).map(BackupState::decode).orElse(BackupState.INITIAL);
+        state = store.get(KeyRange.BACKUP_STATE).map(BackupState::decode).orElse(BackupState.INITIAL);
         publishChanges();
     }
 
@@ -224,7 +221,7 @@ public final class BackupTable implements CommandApplier {
     @Override
     public void writeChanges(StateStore.Batch batch) {
         if (!state.equals(visibleState)) {
-            batch.put(Family.META, STATE_ROW_KEY, state.encode());
+            batch.put(KeyRange.BACKUP_STATE, state.encode());
         }
     }
 

@@ -4,11 +4,11 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -18,8 +18,6 @@ import java.util.UUID;
  * {@link MergeDirectory} command. The applier thread writes; any thread may read.
  */
 public final class DirectoryTable implements CommandApplier {
-
-    private static final byte[] ROW_KEY = "directory".getBytes(StandardCharsets.US_ASCII);
 
     /** Runs on the applier thread. */
     public interface CoordinatorListener {
@@ -65,7 +63,7 @@ public final class DirectoryTable implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        stored = store.get(Family.META, ROW_KEY).map(bytes -> MergeDirectory.decode(ByteBuffer.wrap(bytes)));
+        stored = store.get(KeyRange.BROKER_GROUP_DIRECTORY).map(bytes -> MergeDirectory.decode(ByteBuffer.wrap(bytes)));
         changed = false;
     }
 
@@ -100,7 +98,9 @@ public final class DirectoryTable implements CommandApplier {
     public void writeChanges(StateStore.Batch batch) {
         if (changed) {
             changed = false;
-            batch.put(Family.META, ROW_KEY, stored.orElseThrow().encode().array());
+            batch.put(
+                    KeyRange.BROKER_GROUP_DIRECTORY,
+                    stored.orElseThrow().encode().array());
         }
     }
 }

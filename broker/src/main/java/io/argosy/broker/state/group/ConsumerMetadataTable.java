@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -38,9 +39,6 @@ public final class ConsumerMetadataTable implements CommandApplier {
     /** About 200 bytes each. All replicas must evict at the same limit, so a change needs a new feature level. */
     static final int RECORDS_MAX = 50_000;
 
-    private static final byte[] KEY_PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] KEY_PREFIX_END = "consumer;".getBytes(StandardCharsets.US_ASCII);
-
     private record Row(UpdateConsumerMetadata.Change change, long writeOrder) {}
 
     private final Map<UUID, UpdateConsumerMetadata.Change> recordsByDigest = new HashMap<>();
@@ -71,8 +69,8 @@ public final class ConsumerMetadataTable implements CommandApplier {
         digestsByOwner.clear();
         pendingWrites.clear();
         List<Row> rows = new ArrayList<>();
-        store.scan(Family.META, KEY_PREFIX, KEY_PREFIX_END, (key, value) -> {
-            ByteBuffer name = ByteBuffer.wrap(key).position(KEY_PREFIX.length);
+        store.scan(KeyRange.CONSUMER_METADATA, (key, value) -> {
+            ByteBuffer name = KeyRange.CONSUMER_METADATA.suffixOf(key);
             UUID digest = new UUID(name.getLong(), name.getLong());
             String owner = StandardCharsets.UTF_8.decode(name).toString();
             ByteBuffer fields = ByteBuffer.wrap(value);
@@ -132,8 +130,8 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     private static byte[] key(UpdateConsumerMetadata.Change change) {
         byte[] owner = change.owningUser().getBytes(StandardCharsets.UTF_8);
-        return ByteBuffer.allocate(KEY_PREFIX.length + 16 + owner.length)
-                .put(KEY_PREFIX)
+        return KeyRange.CONSUMER_METADATA
+                .newKey(16 + owner.length)
                 .putLong(change.keyDigest().getMostSignificantBits())
                 .putLong(change.keyDigest().getLeastSignificantBits())
                 .put(owner)

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.io.ByteArrayOutputStream;
@@ -13,7 +14,6 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,8 +63,6 @@ final class ConsumerProgressStore {
     private static final byte MIN_RECEIPT_NONCE_TAG = 1;
     private static final byte DELETED_TAG = 9;
     private static final byte OPENED_BY_RESET = 2;
-    private static final byte[] COUNTERS_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] FIRST_ACK_TIMEOUT_GROUP_ID_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
     private static final byte HEADER_ROW_TYPE = 0;
     private static final byte ACK_CHUNK_ROW = 1;
     private static final byte LEASES_ROW_TYPE = 2;
@@ -107,7 +105,7 @@ final class ConsumerProgressStore {
     }
 
     static GroupCounters loadCounters(StateStore store) {
-        return store.get(Family.META, COUNTERS_KEY)
+        return store.get(KeyRange.CONSUMER_GROUP_COUNTERS)
                 .map(ByteBuffer::wrap)
                 .map(value -> new GroupCounters(value.getInt(), value.getLong()))
                 .orElse(GroupCounters.NONE);
@@ -118,19 +116,19 @@ final class ConsumerProgressStore {
                 .putInt(counters.lastGroupId())
                 .putLong(counters.minValidReceiptNonce())
                 .array();
-        batch.put(Family.META, COUNTERS_KEY, counterBytes);
+        batch.put(KeyRange.CONSUMER_GROUP_COUNTERS, counterBytes);
     }
 
     /** Returns the ID of the first consumer group created with acknowledgement timeouts enabled; 0 if none. */
     static int loadFirstAckTimeoutGroupId(StateStore store) {
-        return store.get(Family.META, FIRST_ACK_TIMEOUT_GROUP_ID_KEY)
+        return store.get(KeyRange.FIRST_ACK_TIMEOUT_GROUP_ID)
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(0);
     }
 
     static void putFirstAckTimeoutGroupId(StateStore.Batch batch, int groupId) {
         byte[] value = ByteBuffer.allocate(4).putInt(groupId).array();
-        batch.put(Family.META, FIRST_ACK_TIMEOUT_GROUP_ID_KEY, value);
+        batch.put(KeyRange.FIRST_ACK_TIMEOUT_GROUP_ID, value);
     }
 
     static void deleteGroupRow(StateStore.Batch batch, StoredGroup group) {
@@ -181,9 +179,7 @@ final class ConsumerProgressStore {
 
     static List<StoredGroup> loadGroups(StateStore store) {
         List<StoredGroup> groups = new ArrayList<>();
-        byte[] end = new byte[256];
-        Arrays.fill(end, (byte) 0xff);
-        store.scan(Family.GROUPS, new byte[0], end, (key, value) -> {
+        store.scan(KeyRange.CONSUMER_GROUPS, (key, value) -> {
             ByteBuffer fields = ByteBuffer.wrap(value);
             byte version = fields.get();
             int groupId = fields.getInt();
@@ -465,11 +461,12 @@ final class ConsumerProgressStore {
     }
 
     private static byte[] groupKey(int groupId) {
-        return ByteBuffer.allocate(4).putInt(groupId).array();
+        return KeyRange.CONSUMER_PROGRESS.newKey(4).putInt(groupId).array();
     }
 
     private static ByteBuffer key(StoredQueue queue, byte part) {
-        return ByteBuffer.allocate(HEADER_ROW_KEY_BYTES)
+        return KeyRange.CONSUMER_PROGRESS
+                .newKey(HEADER_ROW_KEY_BYTES)
                 .putInt(queue.groupId())
                 .putInt(queue.topicId())
                 .putInt(queue.queueId())

@@ -2,13 +2,13 @@ package io.argosy.broker.state.group;
 
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,6 @@ import java.util.stream.Stream;
  */
 public final class DeletionCounts {
 
-    private static final byte[] KEY_PREFIX = "deleted-unread".getBytes(StandardCharsets.US_ASCII);
     private static final int NO_GROUP = 0;
 
     /** The progress in a queue of which nothing was read. It is never modified. */
@@ -107,8 +106,8 @@ public final class DeletionCounts {
         counts.clear();
         groupsByTopicId.clear();
         writes.clear();
-        store.scan(Family.META, key(0, 0, 0), key(Integer.MAX_VALUE, 0, 0), (key, value) -> {
-            ByteBuffer ids = ByteBuffer.wrap(key).position(KEY_PREFIX.length);
+        store.scan(KeyRange.DELETION_COUNTS, (key, value) -> {
+            ByteBuffer ids = KeyRange.DELETION_COUNTS.suffixOf(key);
             ByteBuffer row = ByteBuffer.wrap(value);
             counts.computeIfAbsent(new GroupTopic(ids.getInt(), ids.getInt()), absent -> new HashMap<>())
                     .put(ids.getInt(), new Count(row.getLong(), row.getLong()));
@@ -255,8 +254,8 @@ public final class DeletionCounts {
     }
 
     private static byte[] key(int groupId, int topicId, int queueId) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + 12)
-                .put(KEY_PREFIX)
+        return KeyRange.DELETION_COUNTS
+                .newKey(12)
                 .putInt(groupId)
                 .putInt(topicId)
                 .putInt(queueId)

@@ -2,6 +2,7 @@ package io.argosy.broker.state.group;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.group.GroupGeneration.Member;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * {@link ConsumerGroupTable} guards this object.
  */
 final class GenerationStore {
-    private static final byte[] KEYS_END = "generation;".getBytes(StandardCharsets.UTF_8);
 
     private final Map<String, StoreGeneration> generations = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
@@ -31,7 +31,7 @@ final class GenerationStore {
         generations.clear();
         writes.clear();
         Map<String, List<Member>> members = new HashMap<>();
-        store.scan(Family.META, key(""), KEYS_END, (key, value) -> {
+        store.scan(KeyRange.GENERATIONS, (key, value) -> {
             ByteBuffer row = ByteBuffer.wrap(value);
             if (Command.kindOf(row) == Command.Kind.STORE_MEMBERS) {
                 StoreGeneration one = StoreMembers.decode(row).changed();
@@ -114,6 +114,7 @@ final class GenerationStore {
     }
 
     private static byte[] key(String group) {
-        return ("generation:" + group).getBytes(StandardCharsets.UTF_8);
+        byte[] name = group.getBytes(StandardCharsets.UTF_8);
+        return KeyRange.GENERATIONS.newKey(name.length).put(name).array();
     }
 }

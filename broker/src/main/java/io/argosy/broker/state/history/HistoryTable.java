@@ -5,6 +5,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.history.HistoryFile.State;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -28,11 +29,6 @@ import java.util.function.Predicate;
 
 /** Applies the commands for history files, and finds their extents. The applier thread writes; any thread may read. */
 public final class HistoryTable implements CommandApplier {
-
-    private static final byte[] MANIFEST_KEY = {'m'};
-    private static final char FILE_PREFIX = 'f';
-    private static final char COMMAND_PREFIX = 'a';
-    private static final char COMPACTION_PREFIX = 'c';
 
     /** An extent and the file that holds it. */
     public record Located(HistoryFile file, HistoryExtent extent) {}
@@ -60,18 +56,18 @@ public final class HistoryTable implements CommandApplier {
 
     private static HistoryManifest load(StateStore store) {
         NavigableMap<Long, HistoryFile> files = new TreeMap<>();
-        store.scan(Family.HISTORY, key(FILE_PREFIX, 0), key(FILE_PREFIX, Long.MAX_VALUE), (key, value) -> {
+        store.scan(KeyRange.HISTORY_FILES, (key, value) -> {
             HistoryFile file = HistoryFile.decode(ByteBuffer.wrap(value));
             files.put(file.id(), file);
             return true;
         });
         Map<Integer, CompactionProgress> compactions = new HashMap<>();
-        store.scan(Family.HISTORY, key(COMPACTION_PREFIX, 0), key(COMPACTION_PREFIX, Long.MAX_VALUE), (key, value) -> {
+        store.scan(KeyRange.COMPACTION_PROGRESS, (key, value) -> {
             CompactionProgress progress = CompactionProgress.readFrom(ByteBuffer.wrap(value));
             compactions.put(progress.topicId(), progress);
             return true;
         });
-        ByteBuffer row = ByteBuffer.wrap(store.get(Family.HISTORY, MANIFEST_KEY).orElseGet(() -> new byte[16]));
+        ByteBuffer row = ByteBuffer.wrap(store.get(KeyRange.HISTORY_MANIFEST).orElseGet(() -> new byte[16]));
         return new HistoryManifest(
                 row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files), Map.copyOf(compactions));
     }
@@ -93,7 +89,7 @@ public final class HistoryTable implements CommandApplier {
 
     /** Returns a file's extents, sorted by queue and offset within each topic; none if the file was dropped. */
     public List<HistoryExtent> extentsOf(long fileId) {
-        return store.get(Family.HISTORY, key(COMMAND_PREFIX, fileId))
+        return store.get(Family.HISTORY, key(KeyRange.HISTORY_COMMANDS, fileId))
                 .map(command -> AddHistoryFile.decode(ByteBuffer.wrap(command)).extents())
                 .orElse(List.of());
     }
@@ -184,7 +180,7 @@ public final class HistoryTable implements CommandApplier {
     }
 
     private HistoryFileName add(long index, AddHistoryFile command) {
-        writes.put(key(COMMAND_PREFIX, index), command.encode().array());
+        writes.put(key(KeyRange.HISTORY_COMMANDS, index), command.encode().array());
         for (HistoryExtent extent : command.extents()) {
             writes.put(
                     extentKey(extent, index),
@@ -209,7 +205,7 @@ public final class HistoryTable implements CommandApplier {
                     .filter(progress -> topicExists.test(progress.topicId()))
                     .ifPresent(progress -> {
                         writes.put(
-                                key(COMPACTION_PREFIX, progress.topicId()),
+                                key(KeyRange.COMPACTION_PROGRESS, progress.topicId()),
                                 progress.writeTo(ByteBuffer.allocate(CompactionProgress.ENCODED_BYTES))
                                         .array());
                         CompactionProgress before = applied.compactionOf(progress.topicId());
@@ -224,7 +220,7 @@ public final class HistoryTable implements CommandApplier {
 
     public void onTopicDeleted(int topicId) {
         if (applied.compactions().containsKey(topicId)) {
-            writes.delete(key(COMPACTION_PREFIX, topicId));
+            writes.delete(key(KeyRange.COMPACTION_PROGRESS, topicId));
             updateCompactions(all -> all.remove(topicId));
         }
     }
@@ -250,8 +246,8 @@ public final class HistoryTable implements CommandApplier {
             return false;
         }
         extents.forEach(extent -> writes.delete(extentKey(extent, file.id())));
-        writes.delete(key(COMMAND_PREFIX, file.id()));
-        writes.delete(key(FILE_PREFIX, file.id()));
+        writes.delete(key(KeyRange.HISTORY_COMMANDS, file.id()));
+        writes.delete(key(KeyRange.HISTORY_FILES, file.id()));
         update(index, applied.movedIndex(), files -> files.remove(file.id()));
         return true;
     }
@@ -263,7 +259,7 @@ public final class HistoryTable implements CommandApplier {
 
     private void put(Map<Long, HistoryFile> files, HistoryFile file) {
         files.put(file.id(), file);
-        writes.put(key(FILE_PREFIX, file.id()), file.encode());
+        writes.put(key(KeyRange.HISTORY_FILES, file.id()), file.encode());
     }
 
     private void update(long index, long movedIndex, Consumer<Map<Long, HistoryFile>> change) {
@@ -272,7 +268,7 @@ public final class HistoryTable implements CommandApplier {
         applied = new HistoryManifest(
                 movedIndex, index, Collections.unmodifiableNavigableMap(files), applied.compactions());
         writes.put(
-                MANIFEST_KEY,
+                KeyRange.HISTORY_MANIFEST.start(),
                 ByteBuffer.allocate(16).putLong(movedIndex).putLong(index).array());
     }
 
@@ -303,8 +299,8 @@ public final class HistoryTable implements CommandApplier {
         publishChanges();
     }
 
-    private static byte[] key(char prefix, long id) {
-        return ByteBuffer.allocate(9).put((byte) prefix).putLong(id).array();
+    private static byte[] key(KeyRange range, long id) {
+        return range.newKey(8).putLong(id).array();
     }
 
     private static byte[] extentKey(HistoryExtent extent, long fileId) {
@@ -312,8 +308,8 @@ public final class HistoryTable implements CommandApplier {
     }
 
     private static byte[] extentKey(int topicId, int queueId, long endOffset, long fileId) {
-        return ByteBuffer.allocate(25)
-                .put((byte) 'e')
+        return KeyRange.HISTORY_EXTENTS
+                .newKey(24)
                 .putInt(topicId)
                 .putInt(queueId)
                 .putLong(endOffset)

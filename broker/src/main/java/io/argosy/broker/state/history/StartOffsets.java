@@ -1,10 +1,10 @@
 package io.argosy.broker.state.history;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The stored start offset of each queue. The applier thread writes; any thread may read, without blocking. */
 public final class StartOffsets {
 
-    private static final byte[] KEY_PREFIX = "start-offsets".getBytes(StandardCharsets.US_ASCII);
     private static final int QUEUES_PER_ROW = 64;
     private static final long[] NONE = {};
 
@@ -85,7 +84,7 @@ public final class StartOffsets {
         Map<Integer, long[]> loaded = new ConcurrentHashMap<>();
         // A topic's last row comes first, and gives the length of its array.
         store.scanBackwards(Family.META, key(0, 0), key(Integer.MAX_VALUE, 0), (key, value) -> {
-            ByteBuffer ids = ByteBuffer.wrap(key).position(KEY_PREFIX.length);
+            ByteBuffer ids = KeyRange.START_OFFSETS.suffixOf(key);
             Row row = new Row(ids.getInt(), ids.getInt());
             long[] offsets = loaded.computeIfAbsent(row.topicId, id -> new long[row.firstQueueId + QUEUES_PER_ROW]);
             ByteBuffer.wrap(value).asLongBuffer().get(offsets, row.firstQueueId, QUEUES_PER_ROW);
@@ -95,8 +94,8 @@ public final class StartOffsets {
     }
 
     private static byte[] key(int topicId, int firstQueueId) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + 8)
-                .put(KEY_PREFIX)
+        return KeyRange.START_OFFSETS
+                .newKey(8)
                 .putInt(topicId)
                 .putInt(firstQueueId)
                 .array();

@@ -180,9 +180,7 @@ final class PendingEntryTable {
 
     private static byte[] indexKeyOf(PendingEntryRow row) {
         return PendingMessageKeys.entryIndexKey(
-                row.hasOpenTransactions()
-                        ? PendingMessageKeys.HALF_MESSAGE_INDEX
-                        : PendingMessageKeys.TIME_INDEX_PREFIX,
+                row.hasOpenTransactions() ? PendingMessageKeys.HALF_MESSAGE_INDEX : PendingMessageKeys.TIME_INDEX,
                 row.nextDueMillis(),
                 row.logIndex());
     }

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.pending;
 
 import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
@@ -29,7 +30,7 @@ final class PendingIndexScan {
     }
 
     /** Visits the messages of a time index in [from, toMillis) in order, until the visitor returns false. */
-    static void run(StateStore store, byte index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
+    static void run(StateStore store, KeyRange index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan scan = new PendingIndexScan(from, visitor);
         long firstOfEntry = PendingMessage.ticket(PendingMessage.logIndexOf(from.ticket()), 0);
         byte[] startKey = PendingMessageKeys.indexKey(index, from.millis(), firstOfEntry);

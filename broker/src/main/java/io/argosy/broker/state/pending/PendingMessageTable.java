@@ -180,13 +180,12 @@ public final class PendingMessageTable implements CommandApplier {
      * @param toMillis the end of the range, exclusive
      */
     public void scan(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(
-                store, PendingMessageKeys.TIME_INDEX_PREFIX, new DueTicket(fromMillis, 0), toMillis, visitor);
+        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
     /** Like {@link #scan(long, long, Predicate)}, but starts at the given time and ticket. */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX_PREFIX, from, toMillis, visitor);
+        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, from, toMillis, visitor);
     }
 
     /** Visits the tickets of uncommitted transactional messages in order of arrival time. */
@@ -328,8 +327,7 @@ public final class PendingMessageTable implements CommandApplier {
         put(ended);
         writes.delete(indexKeyOf(message));
         writes.put(
-                PendingMessageKeys.indexKey(
-                        PendingMessageKeys.TIME_INDEX_PREFIX, ended.expiryMillis(), message.ticket()),
+                PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, ended.expiryMillis(), message.ticket()),
                 new byte[0]);
         addToTotals(message.topicId(), message.logIndex(), -1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
@@ -480,7 +478,7 @@ public final class PendingMessageTable implements CommandApplier {
     private void remove(PendingMessage message, long timeMillis) {
         dirtyMessages.put(message.ticket(), Optional.empty());
         writes.delete(PendingMessageKeys.ofMessage(message.ticket()));
-        writes.delete(PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX_PREFIX, timeMillis, message.ticket()));
+        writes.delete(PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, timeMillis, message.ticket()));
     }
 
     private void trackDueTime(long millis) {
@@ -523,9 +521,7 @@ public final class PendingMessageTable implements CommandApplier {
     /** Returns the key under which a message with its own row is indexed by time. */
     private static byte[] indexKeyOf(PendingMessage message) {
         return PendingMessageKeys.indexKey(
-                message.state() == State.HALF
-                        ? PendingMessageKeys.HALF_MESSAGE_INDEX
-                        : PendingMessageKeys.TIME_INDEX_PREFIX,
+                message.state() == State.HALF ? PendingMessageKeys.HALF_MESSAGE_INDEX : PendingMessageKeys.TIME_INDEX,
                 message.dueMillis(),
                 message.ticket());
     }

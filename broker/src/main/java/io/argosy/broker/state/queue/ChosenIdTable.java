@@ -4,6 +4,7 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
@@ -37,9 +38,6 @@ final class ChosenIdTable {
     /** The capacity for all topics, of which one topic can use half. Changing it needs a new feature level. */
     static final int IDS_MAX = 10_000_000;
 
-    private static final byte ID_ROW = (byte) 0x80;
-    private static final byte ENTRY_ROW = (byte) 0x81;
-    private static final byte COUNT_ROW = (byte) 0x82;
     private static final int ALL_TOPICS = -1;
     private static final int HASH_BYTES = 16;
     /** Each log entry deletes this many more expired IDs than it has messages, so that deletions catch up. */
@@ -182,21 +180,21 @@ final class ChosenIdTable {
     }
 
     private static ByteBuffer idKey(byte[] hashes, int position) {
-        return ByteBuffer.allocate(1 + HASH_BYTES)
-                .put(ID_ROW)
+        return KeyRange.CHOSEN_IDS
+                .newKey(HASH_BYTES)
                 .put(hashes, position, HASH_BYTES)
                 .flip();
     }
 
     private static byte[] entryKey(long untilMillis, long logIndex) {
-        return ByteBuffer.allocate(17)
-                .put(ENTRY_ROW)
+        return KeyRange.CHOSEN_ID_ENTRIES
+                .newKey(16)
                 .putLong(untilMillis)
                 .putLong(logIndex)
                 .array();
     }
 
     private static ByteBuffer countKey(int topicId) {
-        return ByteBuffer.allocate(5).put(COUNT_ROW).putInt(topicId).flip();
+        return KeyRange.CHOSEN_ID_COUNTS.newKey(4).putInt(topicId).flip();
     }
 }

@@ -1,10 +1,9 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -14,14 +13,12 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ExpiringTopics {
 
-    private static final byte[] KEY_PREFIX = "ttl-topic".getBytes(StandardCharsets.US_ASCII);
-
     private final Set<Integer> topicIds = ConcurrentHashMap.newKeySet();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
     ExpiringTopics(StateStore store) {
-        store.scan(Family.META, key(0), key(Integer.MAX_VALUE), (key, value) -> {
-            topicIds.add(ByteBuffer.wrap(key).getInt(KEY_PREFIX.length));
+        store.scan(KeyRange.EXPIRING_TOPICS, (key, value) -> {
+            topicIds.add(KeyRange.EXPIRING_TOPICS.suffixOf(key).getInt());
             return true;
         });
     }
@@ -47,9 +44,6 @@ final class ExpiringTopics {
     }
 
     private static byte[] key(int topicId) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + 4)
-                .put(KEY_PREFIX)
-                .putInt(topicId)
-                .array();
+        return KeyRange.EXPIRING_TOPICS.newKey(4).putInt(topicId).array();
     }
 }

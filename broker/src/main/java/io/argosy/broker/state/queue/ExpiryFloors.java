@@ -1,11 +1,11 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -19,17 +19,15 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ExpiryFloors {
 
-    private static final byte[] KEY_PREFIX = "expiry-floor".getBytes(StandardCharsets.US_ASCII);
-
     private record Floor(long trimMillis, long retainedSinceMillis) {}
 
     private final Map<Integer, Floor> byTopicId = new ConcurrentHashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
     ExpiryFloors(StateStore store) {
-        store.scan(Family.META, key(0), key(Integer.MAX_VALUE), (key, value) -> {
+        store.scan(KeyRange.EXPIRY_FLOORS, (key, value) -> {
             ByteBuffer row = ByteBuffer.wrap(value);
-            byTopicId.put(ByteBuffer.wrap(key).getInt(KEY_PREFIX.length), new Floor(row.getLong(), row.getLong()));
+            byTopicId.put(KeyRange.EXPIRY_FLOORS.suffixOf(key).getInt(), new Floor(row.getLong(), row.getLong()));
             return true;
         });
     }
@@ -69,9 +67,6 @@ final class ExpiryFloors {
     }
 
     private static byte[] key(int topicId) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + 4)
-                .put(KEY_PREFIX)
-                .putInt(topicId)
-                .array();
+        return KeyRange.EXPIRY_FLOORS.newKey(4).putInt(topicId).array();
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -35,7 +36,6 @@ final class ProducerSequenceStore {
     private static final int VERSION_2_ROW_BYTES = 37;
     private static final int LOG_INDEX_POSITION = 25;
 
-    private static final int ENTRY_PREFIX_BYTES = KEY_BYTES + 1;
     private static final byte ENTRY_VERSION = 1;
     private static final int ENTRY_HEADER_BYTES = 13;
     private static final int ENTRY_ROW_BYTES_PER_BATCH = 32;
@@ -67,8 +67,8 @@ final class ProducerSequenceStore {
         this.sequences = sequences;
         this.multiQueueRowsMax = multiQueueRowsMax;
         Deque<SingleBatchRow> singles = loadSingleBatchRows(store);
-        store.scan(Family.PRODUCERS, entryKey(0), entryKey(Long.MAX_VALUE), (key, value) -> {
-            long logIndex = ByteBuffer.wrap(key).getLong(ENTRY_PREFIX_BYTES);
+        store.scan(KeyRange.MULTI_QUEUE_SEQUENCES, (key, value) -> {
+            long logIndex = KeyRange.MULTI_QUEUE_SEQUENCES.suffixOf(key).getLong();
             while (!singles.isEmpty() && singles.element().logIndex() < logIndex) {
                 load(singles.remove());
             }
@@ -80,7 +80,7 @@ final class ProducerSequenceStore {
 
     private static Deque<SingleBatchRow> loadSingleBatchRows(StateStore store) {
         List<SingleBatchRow> rows = new ArrayList<>();
-        store.scan(Family.PRODUCERS, new byte[0], entryKey(0), (key, value) -> {
+        store.scan(KeyRange.PRODUCER_SEQUENCES, (key, value) -> {
             if (!(value.length == VERSION_1_ROW_BYTES && value[0] == 1)
                     && !(value.length == VERSION_2_ROW_BYTES && value[0] == 2)) {
                 throw unknownLayoutError();
@@ -257,7 +257,8 @@ final class ProducerSequenceStore {
     }
 
     private static byte[] key(long producer, int topicId, int queueId) {
-        return ByteBuffer.allocate(KEY_BYTES)
+        return KeyRange.PRODUCER_SEQUENCES
+                .newKey(KEY_BYTES)
                 .putLong(producer)
                 .putInt(topicId)
                 .putInt(queueId)
@@ -265,8 +266,9 @@ final class ProducerSequenceStore {
     }
 
     private static byte[] entryKey(long logIndex) {
-        byte[] key = new byte[ENTRY_PREFIX_BYTES + Long.BYTES];
-        Arrays.fill(key, (byte) 0xff);
-        return ByteBuffer.wrap(key).putLong(ENTRY_PREFIX_BYTES, logIndex).array();
+        return KeyRange.MULTI_QUEUE_SEQUENCES
+                .newKey(Long.BYTES)
+                .putLong(logIndex)
+                .array();
     }
 }

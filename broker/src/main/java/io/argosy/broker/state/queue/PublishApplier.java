@@ -10,13 +10,13 @@ import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageBatch;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,7 +48,6 @@ public final class PublishApplier implements CommandApplier {
 
     static final int DEDUP_IDS_MAX = 4_000_000;
 
-    private static final byte[] DEDUP_LOW_WATERMARK_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
     /** Stands in for the queue id of a pending message in the deduplication state. */
     static final int PENDING_QUEUE_ID = -1;
@@ -136,7 +135,7 @@ public final class PublishApplier implements CommandApplier {
     }
 
     private void load(StateStore store) {
-        byte[] floor = store.get(Family.META, DEDUP_LOW_WATERMARK_KEY).orElse(key(0));
+        byte[] floor = store.get(KeyRange.DEDUP_LOW_WATERMARK).orElse(key(0));
         store.scan(Family.RECENT_IDS, floor, key(Long.MAX_VALUE), (key, value) -> {
             loadDedupRow(ByteBuffer.wrap(key).getLong(), ByteBuffer.wrap(value));
             return true;
@@ -497,11 +496,11 @@ public final class PublishApplier implements CommandApplier {
         }
         if (from >= 0) {
             batch.deleteRange(Family.RECENT_IDS, key(from), key(to));
-            batch.put(Family.META, DEDUP_LOW_WATERMARK_KEY, key(to));
+            batch.put(KeyRange.DEDUP_LOW_WATERMARK, key(to));
         }
     }
 
     private static byte[] key(long logIndex) {
-        return ByteBuffer.allocate(8).putLong(logIndex).array();
+        return KeyRange.RECENT_MESSAGE_IDS.newKey(8).putLong(logIndex).array();
     }
 }

@@ -3,8 +3,8 @@ package io.argosy.broker.state.queue;
 import static io.argosy.broker.state.queue.QueueIndex.key;
 import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -20,7 +20,7 @@ final class QueueAppender {
     private final TopicTable topics;
     private final QueueOffsetCache offsets;
     private final QueueIndexWriteBuffer.Limits bufferLimits;
-    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.QUEUE_INDEX);
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(KeyRange.QUEUE_INDEX.family());
     private final LongAdder appendedCount = new LongAdder();
     private volatile ExpiringTopics expiringTopics;
     private QueueIndexWriteBuffer buffer;

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -150,7 +151,7 @@ final class QueueIndexWriteBuffer {
     QueueIndexWriteBuffer(StateStore store, IntPredicate topicExists, Limits limits, StoreWriteBuffer writes) {
         this.limits = limits;
         this.writes = writes;
-        store.scan(Family.QUEUE_INDEX, key(0, 0, 0), key(Long.MAX_VALUE, 0, 0), (key, value) -> {
+        store.scan(KeyRange.QUEUE_INDEX_JOURNAL, (key, value) -> {
             int topicId = ByteBuffer.wrap(key).getInt(TOPIC_ID_POSITION);
             if (topicExists.test(topicId)) {
                 replayJournalRow(topicId, value);
@@ -334,8 +335,8 @@ final class QueueIndexWriteBuffer {
     }
 
     private static byte[] key(long logIndex, int topicId, int queueId) {
-        return ByteBuffer.allocate(KEY_BYTES)
-                .putInt(-1)
+        return KeyRange.QUEUE_INDEX_JOURNAL
+                .newKey(16)
                 .putLong(logIndex)
                 .putInt(topicId)
                 .putInt(queueId)

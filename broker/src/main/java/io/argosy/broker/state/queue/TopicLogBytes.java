@@ -1,9 +1,9 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +38,6 @@ final class TopicLogBytes {
     private static final long SECTION_BYTES_MIN = 64 << 10;
     private static final int PAGE_TOPICS_MAX = 32;
 
-    private static final byte[] KEY_PREFIX = "log-bytes:".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
     private static final int ENCODED_BYTES_PER_TOPIC = Integer.BYTES + Long.BYTES;
 
@@ -127,8 +126,8 @@ final class TopicLogBytes {
         pagesBytes = 0;
         totalBytes = 0;
         bytesByTopicId = new AtomicLongArray(0);
-        store.scan(Family.META, key(0), key(Long.MAX_VALUE), (key, value) -> {
-            Row row = Row.decode(ByteBuffer.wrap(key).getLong(KEY_PREFIX.length), ByteBuffer.wrap(value));
+        store.scan(KeyRange.TOPIC_LOG_BYTES, (key, value) -> {
+            Row row = Row.decode(KeyRange.TOPIC_LOG_BYTES.suffixOf(key).getLong(), ByteBuffer.wrap(value));
             (row.isSection ? sections : pages).add(row);
             pagesBytes += row.isSection ? 0 : Arrays.stream(row.bytes).sum();
             for (int i = 0; i < row.topicCount; i++) {
@@ -247,9 +246,6 @@ final class TopicLogBytes {
     }
 
     private static byte[] key(long number) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + Long.BYTES)
-                .put(KEY_PREFIX)
-                .putLong(number)
-                .array();
+        return KeyRange.TOPIC_LOG_BYTES.newKey(Long.BYTES).putLong(number).array();
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -32,9 +33,6 @@ import java.util.function.Predicate;
  * </pre>
  */
 public final class TransactionalRanges {
-
-    private static final byte OPEN_ROW = (byte) 0x88;
-    private static final byte ABORTED_ROW = (byte) 0x89;
 
     /** Bounds the time that applying a command takes. Later commands delete the other rows. */
     private static final int DELETIONS_MAX = 16_384;
@@ -90,7 +88,7 @@ public final class TransactionalRanges {
     boolean isAborted(int topicId, int queueId, long beginIndex) {
         return beginIndex == ConsecutiveMessageRange.ALWAYS_ABORTED
                 || (topicsWithAborts.contains(topicId)
-                        && store.get(Family.RECENT_IDS, key(ABORTED_ROW, topicId, queueId, beginIndex))
+                        && store.get(Family.RECENT_IDS, key(KeyRange.ABORTED_RANGES, topicId, queueId, beginIndex))
                                 .isPresent());
     }
 
@@ -102,7 +100,7 @@ public final class TransactionalRanges {
             remember(firstOffsetsByTransaction, beginIndex, queue, offset);
             changedQueues.add(queue);
             writes.put(
-                    key(OPEN_ROW, topicId, queueId, beginIndex),
+                    key(KeyRange.OPEN_RANGES, topicId, queueId, beginIndex),
                     ByteBuffer.allocate(Long.BYTES).putLong(offset).array());
         }
         return isFirst;
@@ -123,7 +121,7 @@ public final class TransactionalRanges {
             transactionsByFirstOffset.computeIfPresent(
                     queue, (key, open) -> open.remove(offset, beginIndex) && open.isEmpty() ? null : open);
             changedQueues.add(queue);
-            writes.delete(key(OPEN_ROW, queue.topicId, queue.queueId, beginIndex));
+            writes.delete(key(KeyRange.OPEN_RANGES, queue.topicId, queue.queueId, beginIndex));
         });
         return firstOffsets.keySet();
     }
@@ -131,7 +129,7 @@ public final class TransactionalRanges {
     void markAborted(long beginIndex, Queue queue, long endOffset, long logIndex) {
         topicsWithAborts.add(queue.topicId);
         writes.put(
-                key(ABORTED_ROW, queue.topicId, queue.queueId, beginIndex),
+                key(KeyRange.ABORTED_RANGES, queue.topicId, queue.queueId, beginIndex),
                 ByteBuffer.allocate(16).putLong(endOffset).putLong(logIndex).array());
     }
 
@@ -150,8 +148,8 @@ public final class TransactionalRanges {
         if (topicsWithAborts.contains(topicId) && deletions < DELETIONS_MAX) {
             store.scan(
                     Family.RECENT_IDS,
-                    key(ABORTED_ROW, topicId, fromQueueId, 0),
-                    key(ABORTED_ROW, topicId, toQueueId, 0),
+                    key(KeyRange.ABORTED_RANGES, topicId, fromQueueId, 0),
+                    key(KeyRange.ABORTED_RANGES, topicId, toQueueId, 0),
                     (key, value) -> {
                         if (!isUnneeded.test(ByteBuffer.wrap(value))) {
                             return passesOthers;
@@ -164,7 +162,8 @@ public final class TransactionalRanges {
 
     void onTopicDeleted(int topicId) {
         if (topicsWithAborts.remove(topicId)) {
-            writes.deleteRange(key(ABORTED_ROW, topicId, 0, 0), key(ABORTED_ROW, topicId + 1, 0, 0));
+            writes.deleteRange(
+                    key(KeyRange.ABORTED_RANGES, topicId, 0, 0), key(KeyRange.ABORTED_RANGES, topicId + 1, 0, 0));
         }
     }
 
@@ -195,7 +194,7 @@ public final class TransactionalRanges {
         changedQueues.clear();
         transactionsByFirstOffset.clear();
         Map<Long, Map<Queue, Long>> firstOffsets = new ConcurrentHashMap<>();
-        store.scan(Family.RECENT_IDS, new byte[] {OPEN_ROW}, new byte[] {ABORTED_ROW}, (key, value) -> {
+        store.scan(KeyRange.OPEN_RANGES, (key, value) -> {
             ByteBuffer place = ByteBuffer.wrap(key);
             remember(
                     firstOffsets,
@@ -205,9 +204,9 @@ public final class TransactionalRanges {
             return true;
         });
         for (int[] next = {0}; next[0] >= 0; ) {
-            byte[] from = key(ABORTED_ROW, next[0], 0, 0);
+            byte[] from = key(KeyRange.ABORTED_RANGES, next[0], 0, 0);
             next[0] = -1;
-            store.scan(Family.RECENT_IDS, from, new byte[] {ABORTED_ROW + 1}, (key, value) -> {
+            store.scan(Family.RECENT_IDS, from, KeyRange.ABORTED_RANGES.end(), (key, value) -> {
                 next[0] = ByteBuffer.wrap(key).getInt(1) + 1;
                 topicsWithAborts.add(next[0] - 1);
                 return false;
@@ -219,9 +218,8 @@ public final class TransactionalRanges {
         visibleOldest = oldest;
     }
 
-    private static byte[] key(byte kind, int topicId, int queueId, long beginIndex) {
-        return ByteBuffer.allocate(17)
-                .put(kind)
+    private static byte[] key(KeyRange range, int topicId, int queueId, long beginIndex) {
+        return range.newKey(16)
                 .putInt(topicId)
                 .putInt(queueId)
                 .putLong(beginIndex)

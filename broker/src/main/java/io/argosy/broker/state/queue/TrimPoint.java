@@ -1,9 +1,9 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The boundary of a trim. Until the first job, messages up to the log index are deleted unless they are saved, and so are all
@@ -14,10 +14,8 @@ import java.nio.charset.StandardCharsets;
  */
 record TrimPoint(long logIndex, long timeMillis, long generation) {
 
-    private static final byte[] KEY = "trim".getBytes(StandardCharsets.US_ASCII);
-
     static TrimPoint load(StateStore store, long generation) {
-        return store.get(Family.META, KEY)
+        return store.get(KeyRange.TRIM_POINT)
                 .map(ByteBuffer::wrap)
                 .map(value -> new TrimPoint(value.getLong(), value.getLong(), generation))
                 .orElse(new TrimPoint(0, 0, 0));
@@ -25,8 +23,7 @@ record TrimPoint(long logIndex, long timeMillis, long generation) {
 
     void writeTo(StateStore.Batch batch) {
         batch.put(
-                Family.META,
-                KEY,
+                KeyRange.TRIM_POINT,
                 ByteBuffer.allocate(16).putLong(logIndex).putLong(timeMillis).array());
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.records;
 
 import io.argosy.broker.state.records.RecordBatchOutcome.Status;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -51,11 +52,6 @@ public final class IdempotentProducerTable {
 
     private static final int CACHED_ROWS_MAX = 1 << 14;
 
-    private static final byte PRODUCER_ROW = (byte) 0x83;
-    private static final byte RENEWAL_ROW = (byte) 0x84;
-    private static final byte[] COUNT_KEY = {(byte) 0x85};
-    private static final byte SHARE_ROW = (byte) 0x86;
-    private static final byte SHARE_COUNT_ROW = (byte) 0x87;
     private static final int KEY_BYTES = 32;
     private static final int RENEWAL_TIME_POSITION = 8;
     private static final int EPOCH_POSITION = 16;
@@ -77,15 +73,15 @@ public final class IdempotentProducerTable {
         }
 
         private byte[] ofProducerRow() {
-            return appendTo(ByteBuffer.allocate(1 + KEY_BYTES).put(PRODUCER_ROW));
+            return appendTo(KeyRange.IDEMPOTENT_PRODUCERS.newKey(KEY_BYTES));
         }
 
         private byte[] ofRenewalRow(long logIndex) {
-            return appendTo(ByteBuffer.allocate(9 + KEY_BYTES).put(RENEWAL_ROW).putLong(logIndex));
+            return appendTo(KeyRange.PRODUCER_RENEWALS.newKey(8 + KEY_BYTES).putLong(logIndex));
         }
 
         private byte[] ofShareRow(long logIndex) {
-            return userKey(SHARE_ROW, userHash, ofRenewalRow(logIndex));
+            return userKey(KeyRange.PRODUCER_SHARES, userHash, ofRenewalRow(logIndex));
         }
 
         private byte[] appendTo(ByteBuffer prefix) {
@@ -135,10 +131,10 @@ public final class IdempotentProducerTable {
         this.sharesEnabled = sharesEnabled;
         this.store = store;
         this.rowsMax = rowsMax;
-        this.rowCount = store.get(Family.RECENT_IDS, COUNT_KEY)
+        this.rowCount = store.get(KeyRange.PRODUCER_COUNT)
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(0);
-        store.scan(Family.RECENT_IDS, new byte[] {SHARE_COUNT_ROW}, new byte[] {SHARE_COUNT_ROW + 1}, (key, value) -> {
+        store.scan(KeyRange.PRODUCER_SHARE_COUNTS, (key, value) -> {
             Share share = shares.computeIfAbsent(ByteBuffer.wrap(key).getLong(1), Share::new);
             share.rowCount = ByteBuffer.wrap(value).getInt();
             shareRowCount += share.rowCount;
@@ -156,16 +152,20 @@ public final class IdempotentProducerTable {
                 || (rowCount > keptRowsMax && rowCount - shareRowCount > largestShare);
         if (rowCount > 0 && deletesOldest.getAsBoolean()) {
             int rowsLeftMin = rowCount - batchCount - EXTRA_DELETIONS;
-            store.scan(Family.RECENT_IDS, Key.LOWEST.ofRenewalRow(oldestRenewalIndex), COUNT_KEY, (key, value) -> {
-                ByteBuffer renewal = ByteBuffer.wrap(key).position(1);
-                oldestRenewalIndex = renewal.getLong();
-                oldestRenewalMillis = ByteBuffer.wrap(value).getLong();
-                if (!deletesOldest.getAsBoolean()) {
-                    return false;
-                }
-                delete(Key.read(renewal), oldestRenewalIndex);
-                return rowCount > rowsLeftMin;
-            });
+            store.scan(
+                    Family.RECENT_IDS,
+                    Key.LOWEST.ofRenewalRow(oldestRenewalIndex),
+                    KeyRange.PRODUCER_RENEWALS.end(),
+                    (key, value) -> {
+                        ByteBuffer renewal = ByteBuffer.wrap(key).position(1);
+                        oldestRenewalIndex = renewal.getLong();
+                        oldestRenewalMillis = ByteBuffer.wrap(value).getLong();
+                        if (!deletesOldest.getAsBoolean()) {
+                            return false;
+                        }
+                        delete(Key.read(renewal), oldestRenewalIndex);
+                        return rowCount > rowsLeftMin;
+                    });
         }
         for (int users = shares.size(); users > 0 && rowCount > keptRowsMax; users--) {
             shrink(largestShare(), keptRowsMax);
@@ -179,17 +179,22 @@ public final class IdempotentProducerTable {
     }
 
     private void shrink(Share share, int keptRowsMax) {
-        byte[] from = userKey(SHARE_ROW, share.userHash, Key.LOWEST.ofRenewalRow(share.oldestRenewalIndex));
-        store.scan(Family.RECENT_IDS, from, userKey(SHARE_ROW, share.userHash, COUNT_KEY), (shareKey, empty) -> {
-            ByteBuffer renewal = ByteBuffer.wrap(shareKey).position(shareKey.length - KEY_BYTES - Long.BYTES);
-            share.oldestRenewalIndex = renewal.getLong();
-            Key key = Key.read(renewal);
-            // The store still has the rows that expired in this entry.
-            if (find(key).length > 0) {
-                delete(key, share.oldestRenewalIndex);
-            }
-            return rowCount > keptRowsMax;
-        });
+        byte[] from =
+                userKey(KeyRange.PRODUCER_SHARES, share.userHash, Key.LOWEST.ofRenewalRow(share.oldestRenewalIndex));
+        store.scan(
+                Family.RECENT_IDS,
+                from,
+                userKey(KeyRange.PRODUCER_SHARES, share.userHash, KeyRange.PRODUCER_RENEWALS.end()),
+                (shareKey, empty) -> {
+                    ByteBuffer renewal = ByteBuffer.wrap(shareKey).position(shareKey.length - KEY_BYTES - Long.BYTES);
+                    share.oldestRenewalIndex = renewal.getLong();
+                    Key key = Key.read(renewal);
+                    // The store still has the rows that expired in this entry.
+                    if (find(key).length > 0) {
+                        delete(key, share.oldestRenewalIndex);
+                    }
+                    return rowCount > keptRowsMax;
+                });
     }
 
     private void delete(Key key, long renewalIndex) {
@@ -211,7 +216,7 @@ public final class IdempotentProducerTable {
         Share share = shares.computeIfAbsent(userHash, Share::new);
         share.rowCount += change;
         shareRowCount += change;
-        byte[] key = userKey(SHARE_COUNT_ROW, userHash);
+        byte[] key = userKey(KeyRange.PRODUCER_SHARE_COUNTS, userHash);
         if (share.rowCount == 0) {
             shares.remove(userHash);
             renewalWrites.delete(key);
@@ -220,12 +225,8 @@ public final class IdempotentProducerTable {
         }
     }
 
-    private static byte[] userKey(byte kind, long userHash, byte... rest) {
-        return ByteBuffer.allocate(9 + rest.length)
-                .put(kind)
-                .putLong(userHash)
-                .put(rest)
-                .array();
+    private static byte[] userKey(KeyRange range, long userHash, byte... rest) {
+        return range.newKey(8 + rest.length).putLong(userHash).put(rest).array();
     }
 
     private static int nextSequence(ByteBuffer row) {
@@ -318,8 +319,7 @@ public final class IdempotentProducerTable {
         if (mustWrite()) {
             renewalWrites.drainTo(batch);
             batch.put(
-                    Family.RECENT_IDS,
-                    COUNT_KEY,
+                    KeyRange.PRODUCER_COUNT,
                     ByteBuffer.allocate(4).putInt(rowCount).array());
         }
         changedRows.forEach((key, row) -> {

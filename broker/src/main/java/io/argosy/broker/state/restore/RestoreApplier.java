@@ -9,12 +9,12 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.pending.TicketNumbering;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Set;
 
@@ -33,8 +33,6 @@ public final class RestoreApplier implements CommandApplier {
 
     /** How long time-based retention is suspended after a restore. All replicas must use the same value. */
     public static final Duration EXPIRY_SUSPENSION = Duration.ofHours(24);
-
-    private static final byte[] STATE_ROW_KEY = "restores".getBytes(StandardCharsets.US_ASCII);
 
     private final ConsumerGroupTable groupTable;
     private final BackupTable backup;
@@ -60,8 +58,7 @@ public final class RestoreApplier implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        ByteBuffer stored =
-                ByteBuffer.wrap(store.get(Family.META, STATE_ROW_KEY).orElseGet(() -> new byte[8]));
+        ByteBuffer stored = ByteBuffer.wrap(store.get(KeyRange.RESTORE_STATE).orElseGet(() -> new byte[8]));
         expiryResumesMillis = stored.getLong();
         TicketNumbering loaded = TicketNumbering.UNCHANGED;
         while (stored.hasRemaining()) {
@@ -131,7 +128,7 @@ public final class RestoreApplier implements CommandApplier {
             ByteBuffer value =
                     ByteBuffer.allocate(8 + 16 * tickets.skips().size()).putLong(expiryResumesMillis);
             tickets.skips().forEach(skip -> value.putLong(skip.afterIndex()).putLong(skip.skippedIndexCount()));
-            batch.put(Family.META, STATE_ROW_KEY, value.array());
+            batch.put(KeyRange.RESTORE_STATE, value.array());
             points.writeTo(batch);
         }
     }

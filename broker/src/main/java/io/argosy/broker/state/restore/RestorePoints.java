@@ -4,10 +4,10 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -26,7 +26,6 @@ public final class RestorePoints {
     /** Not 0, which some clients send when they know no epoch. */
     private static final int FIRST_EPOCH = 1;
 
-    private static final byte[] ROW_KEY = "restore-points".getBytes(StandardCharsets.US_ASCII);
     private static final int POINT_BYTES = 20;
 
     /** @param epoch the Raft term of the RESTORED entry */
@@ -96,7 +95,7 @@ public final class RestorePoints {
     }
 
     void load(StateStore store) {
-        ByteBuffer row = ByteBuffer.wrap(store.get(Family.META, ROW_KEY).orElseGet(() -> new byte[0]));
+        ByteBuffer row = ByteBuffer.wrap(store.get(KeyRange.RESTORE_POINTS).orElseGet(() -> new byte[0]));
         List<Point> loaded = new ArrayList<>();
         while (row.hasRemaining()) {
             loaded.add(new Point(row.getLong(), row.getLong(), row.getInt()));
@@ -109,7 +108,7 @@ public final class RestorePoints {
             ByteBuffer row = ByteBuffer.allocate(POINT_BYTES * points.size());
             points.forEach(point ->
                     row.putLong(point.logIndex).putLong(point.timeMillis).putInt(point.epoch));
-            batch.put(Family.META, ROW_KEY, row.array());
+            batch.put(KeyRange.RESTORE_POINTS, row.array());
         }
     }
 }

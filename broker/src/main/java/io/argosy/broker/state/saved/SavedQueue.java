@@ -1,5 +1,6 @@
 package io.argosy.broker.state.saved;
 
+import io.argosy.broker.state.store.KeyRange;
 import java.nio.ByteBuffer;
 
 /**
@@ -15,8 +16,6 @@ public record SavedQueue(
 
     public static final long NO_NEXT_LOG_INDEX = Long.MAX_VALUE;
 
-    private static final byte KEY_PREFIX = 7;
-
     public boolean contains(long offset) {
         return offset >= firstOffset && offset < endOffset;
     }
@@ -26,11 +25,7 @@ public record SavedQueue(
     }
 
     static byte[] key(int topicId, int queueId) {
-        return ByteBuffer.allocate(9)
-                .put(KEY_PREFIX)
-                .putInt(topicId)
-                .putInt(queueId)
-                .array();
+        return KeyRange.SAVED_QUEUES.newKey(8).putInt(topicId).putInt(queueId).array();
     }
 
     byte[] encode() {

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.saved;
 
 import io.argosy.broker.state.command.MessagePayload;
+import io.argosy.broker.state.store.KeyRange;
 import java.nio.ByteBuffer;
 
 /**
@@ -18,7 +19,8 @@ public record SavedRow(
     }
 
     static byte[] key(int topicId, int queueId, long endOffset) {
-        return ByteBuffer.allocate(16)
+        return KeyRange.SAVED_MESSAGES
+                .newKey(16)
                 .putInt(topicId)
                 .putInt(queueId)
                 .putLong(endOffset)

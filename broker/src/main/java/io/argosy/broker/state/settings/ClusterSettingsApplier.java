@@ -3,11 +3,10 @@ package io.argosy.broker.state.settings;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,8 +25,6 @@ public final class ClusterSettingsApplier implements CommandApplier {
         OUTDATED
     }
 
-    private static final byte[] SETTINGS_ROW_KEY = "settings".getBytes(StandardCharsets.US_ASCII);
-
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Optional<ReplaceClusterSettings> current = Optional.empty();
     private boolean changed;
@@ -39,7 +36,7 @@ public final class ClusterSettingsApplier implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        current = store.get(Family.META, SETTINGS_ROW_KEY)
+        current = store.get(KeyRange.CLUSTER_SETTINGS)
                 .map(bytes -> ReplaceClusterSettings.decode(ByteBuffer.wrap(bytes)));
         changed = false;
         notifyListeners();
@@ -80,7 +77,7 @@ public final class ClusterSettingsApplier implements CommandApplier {
             changed = false;
             notificationPending = true;
             current.ifPresent(settings ->
-                    batch.put(Family.META, SETTINGS_ROW_KEY, settings.encode().array()));
+                    batch.put(KeyRange.CLUSTER_SETTINGS, settings.encode().array()));
         }
     }
 

@@ -10,7 +10,6 @@ import io.argosy.raft.StateMachine;
 import io.argosy.raft.StateMachine.CheckedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -37,8 +36,6 @@ import org.slf4j.LoggerFactory;
 public final class BrokerStateMachine implements StateMachine {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerStateMachine.class);
-
-    private static final byte[] ENTRY_TIME_KEY = "entry-time".getBytes(StandardCharsets.US_ASCII);
 
     private static final Set<Byte> SPACE_FREEING_CODES = Stream.of(
                     Command.Kind.TRIM_LOG,
@@ -102,7 +99,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     private void loadAppliedPosition() {
         appliedIndex = store.appliedIndex();
-        persistedEntryTimeMillis = store.get(Family.META, ENTRY_TIME_KEY)
+        persistedEntryTimeMillis = store.get(KeyRange.ENTRY_TIME)
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(0L);
         entryTimeMillis = persistedEntryTimeMillis;
@@ -259,8 +256,7 @@ public final class BrokerStateMachine implements StateMachine {
         if (entryTimeMillis != persistedEntryTimeMillis) {
             persistedEntryTimeMillis = entryTimeMillis;
             batch.put(
-                    Family.META,
-                    ENTRY_TIME_KEY,
+                    KeyRange.ENTRY_TIME,
                     ByteBuffer.allocate(8).putLong(persistedEntryTimeMillis).array());
         }
         return batch;

@@ -70,8 +70,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStateStore implements StateStore {
 
-    private static final byte[] APPLIED_INDEX_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
-
     private static final String RECOVERY_ADVICE =
             "It cannot be rebuilt from the log or from another replica: restore the data directory"
                     + " from a backup, or start with an empty one";
@@ -521,7 +519,7 @@ public final class RocksStateStore implements StateStore {
         try {
             rocksBatch.addDeferredChanges();
             byte[] indexBytes = ByteBuffer.allocate(8).putLong(appliedIndex).array();
-            changes.put(familyHandle(Family.META), APPLIED_INDEX_KEY, indexBytes);
+            changes.put(familyHandle(Family.META), KeyRange.APPLIED_INDEX.start(), indexBytes);
             db.write(writeOptions, changes);
         } catch (RocksDBException e) {
             throw toStoreException("writing the state at index " + appliedIndex + " failed", e);
@@ -590,7 +588,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     private long readDurableIndex() throws RocksDBException {
-        return decodeLogIndex(db.get(familyHandle(Family.META), persistedOnlyReadOptions, APPLIED_INDEX_KEY));
+        return decodeLogIndex(
+                db.get(familyHandle(Family.META), persistedOnlyReadOptions, KeyRange.APPLIED_INDEX.start()));
     }
 
     private static long decodeLogIndex(byte @Nullable [] value) {
@@ -663,7 +662,7 @@ public final class RocksStateStore implements StateStore {
             guard.exit();
         }
         verifyChecksums(target);
-        return decodeLogIndex(readSnapshotMetadata(target, APPLIED_INDEX_KEY));
+        return decodeLogIndex(readSnapshotMetadata(target, KeyRange.APPLIED_INDEX.start()));
     }
 
     /** Verifies a snapshot before it is sent. A follower would reject a corrupt one and request it again. */

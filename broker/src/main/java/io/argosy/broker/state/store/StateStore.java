@@ -16,14 +16,14 @@ import java.util.function.BiPredicate;
  */
 public interface StateStore extends AutoCloseable {
 
-    /** A column family. */
+    /** A column family. {@link KeyRange} lists its keys. */
     enum Family {
         META("meta"),
         TOPICS("topics"),
         GROUPS("groups"),
         QUEUE_INDEX("queue-index"),
         PROGRESS("progress"),
-        /** The ids of recently published messages, for deduplication. The oldest keys are deleted first. */
+        /** The message IDs for deduplication, and Kafka's idempotent producers and transactions. */
         RECENT_IDS("recent-ids"),
         /** The sequence number and offset of each producer's latest batch per queue, for deduplication. */
         PRODUCERS("producers"),
@@ -48,12 +48,22 @@ public interface StateStore extends AutoCloseable {
 
     Optional<byte[]> get(Family family, byte[] key);
 
+    /** Returns the value of a range that consists of one key. */
+    default Optional<byte[]> get(KeyRange singleKey) {
+        return get(singleKey.family(), singleKey.start());
+    }
+
     /**
      * Visits the keys in [from, to) in unsigned byte order, until the visitor returns false.
      *
      * @param visitor receives each key and value, and may keep or modify the arrays
      */
     void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+
+    /** Visits all keys of a range. */
+    default void scan(KeyRange range, BiPredicate<byte[], byte[]> visitor) {
+        scan(range.family(), range.start(), range.end(), visitor);
+    }
 
     /** Visits keys as {@link #scan} does, but in descending order from the greatest key below {@code to}. */
     void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
@@ -117,6 +127,11 @@ public interface StateStore extends AutoCloseable {
     interface Batch extends AutoCloseable {
 
         void put(Family family, byte[] key, byte[] value);
+
+        /** Sets the value of a range that consists of one key. */
+        default void put(KeyRange singleKey, byte[] value) {
+            put(singleKey.family(), singleKey.start(), value);
+        }
 
         void delete(Family family, byte[] key);
 

@@ -2,10 +2,10 @@ package io.argosy.broker.state.topic;
 
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,7 +20,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * be stored in between.
  */
 public final class BrokerGroupLifecycle {
-    private static final byte[] STAGE_ROW_KEY = "stage".getBytes(StandardCharsets.US_ASCII);
     private static final SetBrokerGroupStage INITIAL_STAGE = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
 
     /** Clients refresh routes every 30 s. The extra 5 s let other brokers, which also serve routes, catch up. */
@@ -50,7 +49,7 @@ public final class BrokerGroupLifecycle {
 
     void load(StateStore store) {
         SetBrokerGroupStage before = lastChange;
-        lastChange = store.get(Family.META, STAGE_ROW_KEY)
+        lastChange = store.get(KeyRange.BROKER_GROUP_STAGE)
                 .map(bytes -> SetBrokerGroupStage.decode(ByteBuffer.wrap(bytes)))
                 .orElse(INITIAL_STAGE);
         changed = !lastChange.equals(before);
@@ -71,7 +70,7 @@ public final class BrokerGroupLifecycle {
 
     void writeChanges(StateStore.Batch batch) {
         if (changed) {
-            batch.put(Family.META, STAGE_ROW_KEY, lastChange.encode().array());
+            batch.put(KeyRange.BROKER_GROUP_STAGE, lastChange.encode().array());
         }
     }
 

@@ -22,6 +22,7 @@ import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
@@ -71,11 +72,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     /** The maximum number of queues in a broker group, which bounds memory use and the size of routes. */
     public static final long BROKER_GROUP_QUEUES_MAX = 4_000_000;
 
-    private static final byte[] COUNTERS_KEY = "topics".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
     private static final byte LAYOUT_VERSION_WITH_SETTINGS = 2;
-    private static final byte[] FIRST_KEY = key(0);
-    private static final byte[] END_KEY = {-1, -1, -1, -1, -1};
 
     private final ConcurrentHashMap<String, TopicView> byName = new ConcurrentHashMap<>();
     private volatile @Nullable TopicView[] byId = new @Nullable TopicView[16];
@@ -110,7 +108,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     private void load(StateStore store) {
-        store.get(Family.META, COUNTERS_KEY).map(ByteBuffer::wrap).ifPresent(counters -> {
+        store.get(KeyRange.TOPIC_COUNTERS).map(ByteBuffer::wrap).ifPresent(counters -> {
             nextId = counters.getInt();
             appliedVersion = counters.getLong();
             totalQueueCount = counters.getLong();
@@ -118,7 +116,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         lifecycle.load(store);
         nextTopicIdAtLoad = nextId;
         List<TopicView> loaded = new ArrayList<>();
-        store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
+        store.scan(KeyRange.TOPICS, (key, value) -> {
             loaded.add(decode(ByteBuffer.wrap(key).getInt(), value));
             return true;
         });
@@ -659,7 +657,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 .putLong(appliedVersion)
                 .putLong(totalQueueCount)
                 .array();
-        batch.put(Family.META, COUNTERS_KEY, counterBytes);
+        batch.put(KeyRange.TOPIC_COUNTERS, counterBytes);
     }
 
     @Override
@@ -691,7 +689,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     private static byte[] key(int topicId) {
-        return ByteBuffer.allocate(4).putInt(topicId).array();
+        return KeyRange.TOPICS.newKey(4).putInt(topicId).array();
     }
 
     private static byte[] encode(TopicView topic) {

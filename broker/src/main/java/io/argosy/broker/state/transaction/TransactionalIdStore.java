@@ -2,6 +2,7 @@ package io.argosy.broker.state.transaction;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -30,10 +31,6 @@ public final class TransactionalIdStore {
     /** More than a new ID adds, so that expired IDs do not accumulate. */
     private static final int EXPIRED_PER_NEW_ID_MAX = 4;
 
-    private static final byte ID_ROW = (byte) 0x8a;
-    private static final byte RENEWAL_ROW = (byte) 0x8b;
-    private static final byte COUNT_ROW = (byte) 0x8c;
-
     private record Row(TransactionalProducer producer, long renewalIndex, long renewalMillis) {
         static Row decode(String id, byte[] value) {
             ByteBuffer in = ByteBuffer.wrap(value);
@@ -60,7 +57,7 @@ public final class TransactionalIdStore {
     void reload() {
         countsByUser.clear();
         oldestRenewalByUser.clear();
-        store.scan(Family.RECENT_IDS, new byte[] {COUNT_ROW}, new byte[] {COUNT_ROW + 1}, (key, value) -> {
+        store.scan(KeyRange.TRANSACTIONAL_ID_COUNTS, (key, value) -> {
             countsByUser.put(
                     ByteBuffer.wrap(key).getLong(1), ByteBuffer.wrap(value).getInt());
             return true;
@@ -81,7 +78,7 @@ public final class TransactionalIdStore {
         store.scan(
                 Family.RECENT_IDS,
                 idKey(fromId),
-                new byte[] {ID_ROW + 1},
+                KeyRange.TRANSACTIONAL_IDS.end(),
                 (key, value) -> visitor.test(Row.decode(new String(key, 1, key.length - 1, UTF_8), value).producer));
     }
 
@@ -166,7 +163,8 @@ public final class TransactionalIdStore {
     private void addToCount(long userHash, int change) {
         count += change;
         int ofUser = countsByUser.merge(userHash, change, Integer::sum);
-        byte[] key = ByteBuffer.allocate(9).put(COUNT_ROW).putLong(userHash).array();
+        byte[] key =
+                KeyRange.TRANSACTIONAL_ID_COUNTS.newKey(8).putLong(userHash).array();
         if (ofUser == 0) {
             countsByUser.remove(userHash);
             oldestRenewalByUser.remove(userHash);
@@ -178,12 +176,12 @@ public final class TransactionalIdStore {
 
     private static byte[] idKey(String id) {
         byte[] bytes = id.getBytes(UTF_8);
-        return ByteBuffer.allocate(1 + bytes.length).put(ID_ROW).put(bytes).array();
+        return KeyRange.TRANSACTIONAL_IDS.newKey(bytes.length).put(bytes).array();
     }
 
     private static byte[] renewalKey(long userHash, long logIndex) {
-        return ByteBuffer.allocate(17)
-                .put(RENEWAL_ROW)
+        return KeyRange.TRANSACTIONAL_ID_RENEWALS
+                .newKey(16)
                 .putLong(userHash)
                 .putLong(logIndex)
                 .array();
