@@ -6,11 +6,14 @@ import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.WATCHER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FinishTransactionRequest;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListMissingRightsRequest;
@@ -72,7 +75,7 @@ final class KafkaTransactionAdminTest {
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addGrants(TestProtos.grant("app", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .addGrants(TestProtos.grant("app", GrantedAction.GRANTED_ACTION_PUBLISH, "transaction:app-*"));
-        for (String resource : List.of("transaction:app-*", "topic:orders", "group:*")) {
+        for (String resource : List.of("transaction:app-*", "topic:orders", "topic:shared", "group:*")) {
             settings.addGrants(TestProtos.grant(WATCHER.name(), GrantedAction.GRANTED_ACTION_DESCRIBE, resource));
         }
         assertThat(server.adminChannel()
@@ -208,6 +211,44 @@ final class KafkaTransactionAdminTest {
                         .getKafkaTransactionsList())
                 .extracting(open -> open.getTransactionalId() + open.getTopicsList())
                 .containsExactly("app-open[orders]");
+    }
+
+    @Test
+    void heldBackMessageRevealsNoTransactionalIdTopicOrBodyWithoutPermission() throws Exception {
+        begin("foreign", "shared", "secrets");
+        try (var producer = new KafkaProducer<>(
+                new HashMap<String, Object>(KafkaAdminClient.loginSettings(server.broker, "root", SECRET)),
+                new StringSerializer(),
+                new StringSerializer())) {
+            producer.send(new ProducerRecord<>("shared", 0, "k", "confidential"))
+                    .get();
+            var list = FindMessagesRequest.newBuilder().setTopic("shared").setWithHeldBack(true);
+
+            var listed = watcher().findMessages(list.build());
+
+            assertThat(listed.getMessagesList()).singleElement().matches(found -> found.hasHeldBackBy());
+            assertThat(listed.getBlockingTransactionsList()).hasSize(1);
+            assertThat(listed + " "
+                            + watcher()
+                                    .describeTopic(DescribeTopicRequest.newBuilder()
+                                            .setName("shared")
+                                            .build()))
+                    .doesNotContain("foreign", "secrets", "confidential");
+            assertThat(watcher()
+                            .findMessages(list.setBinaryKey(ByteString.copyFromUtf8("guess"))
+                                    .build())
+                            .getMessagesCount())
+                    .as("a binary key alone tests nothing")
+                    .isOne();
+            for (var search : List.of(
+                    list.clone().setTopic("secrets").setMessageId("x"),
+                    list.clone().clearTopic().setKey("k"))) {
+                assertThat(watcher().findMessages(search.build()).getBlockingTransactionsList())
+                        .isEmpty();
+            }
+        } finally {
+            finish(FinishTransactionRequest.newBuilder().setTransactionalId("foreign"));
+        }
     }
 
     /** The second consumer group does not protect its unread messages, so nothing is stored about its topics. */

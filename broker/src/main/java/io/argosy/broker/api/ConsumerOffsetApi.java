@@ -31,8 +31,10 @@ public interface ConsumerOffsetApi {
     enum Position {
         /** The oldest retained message. */
         BEGINNING,
-        /** The offset that the next message will get. */
+        /** The offset that the next message will get, or the first offset of an open Kafka transaction. */
         END,
+        /** Like {@link #END}, but includes the committed messages that an open Kafka transaction holds back. */
+        COMMITTED_END,
         /** The first message that was stored at or after a given timestamp. */
         TIMESTAMP
     }

@@ -1,17 +1,21 @@
 package io.argosy.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.client.internal.TracePropagator;
 import io.argosy.wire.batch.KeyPartitioner;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.MessageAttributeRules.Violation;
+import io.argosy.wire.protocol.KafkaAttributes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -21,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * A message to send. It is immutable and may be sent more than once.
  *
  * <p>The body is not copied when the message is built, so do not modify the array or buffer until the send has
- * completed. The body must have at least one byte, except in a {@link #tombstone}; the maximum size is 4 MiB.
+ * completed. The body must have at least one byte, except in a {@link #tombstone} or with
+ * {@link Builder#kafkaAttributes Kafka attributes}; the maximum size is 4 MiB.
  */
 public final class Message {
 
@@ -37,13 +42,14 @@ public final class Message {
     private final Optional<Duration> deliverAfter;
     private final OptionalInt priority;
     private final Optional<String> id;
+    private final Optional<ByteBuffer> kafkaAttributes;
 
     private Message(Builder builder) {
         this.topic = builder.topic;
         this.body = builder.body;
         this.tag = Optional.ofNullable(builder.tag);
         this.keys = builder.keys == null ? List.of() : List.copyOf(builder.keys);
-        this.properties = builder.properties == null ? Map.of() : Map.copyOf(builder.properties);
+        this.properties = builder.properties == null ? Map.of() : orderedCopyOf(builder.properties);
         this.queueId = builder.queueId;
         this.partitionKey = Optional.ofNullable(builder.partitionKey);
         this.messageGroup = Optional.ofNullable(builder.messageGroup);
@@ -51,6 +57,14 @@ public final class Message {
         this.deliverAfter = Optional.ofNullable(builder.deliverAfter);
         this.priority = builder.priority;
         this.id = Optional.ofNullable(builder.id);
+        this.kafkaAttributes = Optional.ofNullable(builder.kafkaAttributes);
+    }
+
+    /** Kafka consumers see the properties as headers, whose order can matter. */
+    private static Map<String, String> orderedCopyOf(Map<String, String> properties) {
+        Map<String, String> copy = new LinkedHashMap<>();
+        properties.forEach((name, value) -> copy.put(Objects.requireNonNull(name), Objects.requireNonNull(value)));
+        return Collections.unmodifiableMap(copy);
     }
 
     /** Returns a message that has only a topic and a body. */
@@ -96,7 +110,7 @@ public final class Message {
         return keys;
     }
 
-    /** Returns the user properties, as an unmodifiable map. */
+    /** Returns the user properties, as an unmodifiable map in the order in which they were set. */
     public Map<String, String> properties() {
         return properties;
     }
@@ -134,10 +148,16 @@ public final class Message {
      * @throws ArgosyException.Refused if a compacted topic does not accept the message
      */
     Message forCompactedTopic(int queues) {
-        MessageAttributeRules.checkForCompaction(topic, !keys.isEmpty() || messageGroup.isPresent(), ttl().isPresent())
+        Optional<ByteString> key = kafkaAttributes
+                .flatMap(encoded -> KafkaAttributes.decode(encoded, 0).key())
+                .or(() -> keys.isEmpty() ? Optional.empty() : Optional.of(ByteString.copyFromUtf8(keys.get(0))));
+        MessageAttributeRules.checkForCompaction(topic, key.isPresent() || messageGroup.isPresent(), ttl().isPresent())
                 .ifPresent(Message::reject);
         return messageGroup.isEmpty() && partitionKey.isEmpty() && queueId.isEmpty()
-                ? new Message(this, properties, OptionalInt.of(KeyPartitioner.queueOf(keys.get(0), queues)))
+                ? new Message(
+                        this,
+                        properties,
+                        OptionalInt.of(KeyPartitioner.queueOf(key.orElseThrow().asReadOnlyByteBuffer(), queues)))
                 : this;
     }
 
@@ -160,7 +180,7 @@ public final class Message {
         this.body = other.body;
         this.tag = other.tag;
         this.keys = other.keys;
-        this.properties = Map.copyOf(properties);
+        this.properties = Collections.unmodifiableMap(properties);
         this.queueId = queueId;
         this.partitionKey = other.partitionKey;
         this.messageGroup = other.messageGroup;
@@ -168,6 +188,7 @@ public final class Message {
         this.deliverAfter = other.deliverAfter;
         this.priority = other.priority;
         this.id = other.id;
+        this.kafkaAttributes = other.kafkaAttributes;
     }
 
     /** Returns the index of the chosen queue in {@link ArgosyClient#queues}, if one was set. */
@@ -212,6 +233,11 @@ public final class Message {
         return id;
     }
 
+    /** Returns the {@link Builder#kafkaAttributes Kafka attributes}, if they were set. */
+    public Optional<ByteBuffer> kafkaAttributes() {
+        return kafkaAttributes.map(ByteBuffer::duplicate);
+    }
+
     /** Builds a {@link Message}. Not thread-safe. */
     public static final class Builder {
         /**
@@ -232,6 +258,7 @@ public final class Message {
         private @Nullable Duration deliverAfter;
         private OptionalInt priority = OptionalInt.empty();
         private @Nullable String id;
+        private @Nullable ByteBuffer kafkaAttributes;
 
         private Builder(String topic, ByteBuffer body) {
             this.topic = topic;
@@ -263,6 +290,22 @@ public final class Message {
                 properties = new LinkedHashMap<>();
             }
             properties.put(name, value);
+            return this;
+        }
+
+        /**
+         * Sets the {@link ReceivedMessage#kafkaAttributes Kafka attributes} of a received message, which are not copied. If this message
+         * also has its keys, properties and body, Kafka consumers and compaction see the same key, headers and value.
+         *
+         * <p>Messages with this setting are not compressed, and are ordered only among themselves or within their message group. To
+         * copy a queue in order, set it on every message, even if the buffer is empty.
+         */
+        public Builder kafkaAttributes(ByteBuffer encoded) {
+            if (encoded.remaining() > KafkaAttributes.ENCODED_BYTES_MAX) {
+                throw new IllegalArgumentException(
+                        "the Kafka key and headers have " + encoded.remaining() + " bytes, but the maximum is 1 MiB");
+            }
+            kafkaAttributes = encoded.asReadOnlyBuffer();
             return this;
         }
 

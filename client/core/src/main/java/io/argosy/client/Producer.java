@@ -27,6 +27,7 @@ import io.argosy.proto.v2.Settings;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.MessageAttributeRules.Violation;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -302,10 +303,11 @@ public final class Producer implements AutoCloseable {
                     Code.UNSUPPORTED_VALUE);
         }
         int bodyBytes = message.body().remaining();
-        if (bodyBytes > 0 || !MessageAttributeRules.marksTombstone(message.properties())) {
+        int kafkaBytes = message.kafkaAttributes().map(ByteBuffer::remaining).orElse(0);
+        if (bodyBytes > 0 || (kafkaBytes == 0 && !MessageAttributeRules.marksTombstone(message.properties()))) {
             checkBodySize(bodyBytes);
         }
-        int messageBytes = bodyBytes + validateAndMeasureAttributes(message);
+        int messageBytes = bodyBytes + kafkaBytes + validateAndMeasureAttributes(message);
         TopicSendBacklogs topic = backlogsOf(message.topic());
         int keyQueueCount = topic.keyQueueCount();
         if (keyQueueCount > 0) {
@@ -375,8 +377,12 @@ public final class Producer implements AutoCloseable {
         return (int) bytes + FIELD_OVERHEAD_BYTES * fields;
     }
 
+    /** Subtracts protobuf's length prefix, which the limits do not count, so that the text need not be encoded. */
     private static int utf8Bytes(String text) {
-        return CodedOutputStream.computeStringSizeNoTag(text);
+        int withPrefix = CodedOutputStream.computeStringSizeNoTag(text);
+        return withPrefix
+                - CodedOutputStream.computeUInt32SizeNoTag(
+                        withPrefix - CodedOutputStream.computeUInt32SizeNoTag(withPrefix));
     }
 
     private void checkBodySize(int sizeBytes) {

@@ -2,6 +2,7 @@ package io.argosy.client;
 
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.KafkaAttributes;
 import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -62,6 +63,11 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
     @Override
     public Map<String, String> properties() {
         return message().getUserPropertiesMap();
+    }
+
+    @Override
+    public ByteBuffer kafkaAttributes() {
+        return KafkaAttributes.fieldOf(message());
     }
 
     @Override

@@ -281,9 +281,20 @@ public final class PullConsumer implements AutoCloseable {
         return queryOffset(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH);
     }
 
-    /** Returns the offset that the next stored message will get. */
+    /** Returns the offset that the next stored message will get, or the first offset of an open Kafka transaction, where consumers stop. */
     public long endOffset(QueueRef queue) {
         return queryOffset(queue, QueryOffsetPolicy.END, Instant.EPOCH);
+    }
+
+    /**
+     * Like {@link #endOffset}, but includes the committed messages that an open Kafka transaction holds back. If thousands of batches
+     * are held back, the result can include uncommitted ones.
+     *
+     * @throws ArgosyException.Refused if the broker is too old for this lookup
+     */
+    public long endOffsetWithHeldBack(QueueRef queue) {
+        requireQueueInRoute(queue);
+        return ArgosyClient.await(offsets.committedEndOffset(queue));
     }
 
     /** Returns the offset of the first message stored at or after the time, or the end offset if there is none. */

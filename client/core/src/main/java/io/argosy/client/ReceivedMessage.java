@@ -84,6 +84,14 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
     public abstract Map<String, String> properties();
 
     /**
+     * Returns the exact key and headers of a Kafka record, in an opaque form for {@link Message.Builder#kafkaAttributes}. The buffer is
+     * empty if {@link #keys} and {@link #properties} are exact, or if the key and headers exceed 1 MiB.
+     */
+    public ByteBuffer kafkaAttributes() {
+        return ByteBuffer.allocate(0);
+    }
+
+    /**
      * Returns the headers that carry the message's distributed tracing context. They include {@code traceparent} if the
      * producer sent the message within a trace.
      */

@@ -8,8 +8,10 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.internal.queues.NewQueueAutoAssigner;
+import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +58,9 @@ public final class TopicBrowser implements AutoCloseable {
     private final long firstOffset;
     /** The end offset that each queue had when this browser was opened, until the queue is read that far. */
     private final Map<QueueRef, Long> unfinishedQueues = new HashMap<>();
+
+    /** The offset up to which each queue was last known to be readable. */
+    private final Map<QueueRef, Long> readableEnds = new HashMap<>();
 
     private final String topic;
     /** Starts reading queues that are added to the topic later. Empty if the user selected a single queue. */
@@ -124,7 +129,41 @@ public final class TopicBrowser implements AutoCloseable {
         if (from < end) {
             unfinishedQueues.put(queue, end);
         }
+        readableEnds.put(queue, end);
         consumer.assign(queue, from);
+    }
+
+    /**
+     * Counts the messages behind open Kafka transactions as existing, so that they are either read or {@linkplain #heldBackOffsets
+     * reported}. Call it before reading.
+     *
+     * @return false if a broker is too old to tell
+     */
+    public boolean includeHeldBackMessages() {
+        try {
+            readableEnds.forEach((queue, readable) -> {
+                long end = client.request(asked -> consumer.endOffsetWithHeldBack(queue));
+                if (end > Math.max(readable, firstOffset)) {
+                    unfinishedQueues.put(queue, end);
+                }
+            });
+            return true;
+        } catch (ArgosyException.Refused e) {
+            if (e.code() != Code.BAD_REQUEST_VALUE) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** After reading has finished, describes the offsets of each queue that could not be read. */
+    public List<String> heldBackOffsets() {
+        removeFinishedQueues();
+        return unfinishedQueues.entrySet().stream()
+                .sorted(Comparator.comparingInt(end -> end.getKey().queueId()))
+                .map(end -> "offsets " + consumer.position(end.getKey()) + " to " + (end.getValue() - 1) + " of queue "
+                        + end.getKey().queueId())
+                .toList();
     }
 
     private CompletableFuture<Long> startOffset(QueueRef queue) {
@@ -182,9 +221,19 @@ public final class TopicBrowser implements AutoCloseable {
         }
     }
 
-    /** Returns whether all messages that existed at the start have been read. */
+    /** Returns whether all messages that existed at the start have been read, or are still held back. */
     public boolean hasReadPreexistingMessages() {
-        return unfinishedQueues.isEmpty();
+        if (hasReachedReadableEnds()) {
+            unfinishedQueues
+                    .keySet()
+                    .forEach(queue -> readableEnds.put(queue, client.request(asked -> consumer.endOffset(queue))));
+        }
+        return hasReachedReadableEnds();
+    }
+
+    private boolean hasReachedReadableEnds() {
+        return unfinishedQueues.keySet().stream()
+                .allMatch(queue -> consumer.position(queue) >= readableEnds.getOrDefault(queue, 0L));
     }
 
     /**

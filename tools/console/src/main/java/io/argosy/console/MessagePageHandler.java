@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.ExplainMessage;
 import io.argosy.admin.query.FindMessages;
@@ -31,7 +32,8 @@ final class MessagePageHandler {
      */
     void addSearchPage(ObjectNode response, CachedClusterSnapshot snapshot, Map<String, String> query) {
         String topic = query.getOrDefault("topic", "");
-        String key = query.getOrDefault("key", "");
+        String keyBase64 = query.getOrDefault("keyBase64", "");
+        String key = keyBase64.isEmpty() ? query.getOrDefault("key", "") : keyBase64;
         if (topic.isEmpty() && key.isEmpty()) {
             topic = snapshot.topics().stream()
                     .min(PagedListJson.topicOrder(Map.of()))
@@ -51,6 +53,9 @@ final class MessagePageHandler {
                 .setKey(key)
                 .setSql(key.isEmpty() ? query.getOrDefault("where", "") : "")
                 .setNewestFirst(true);
+        if (!keyBase64.isEmpty()) {
+            FindMessages.withBase64Key(filter, keyBase64);
+        }
         String from = withDefaultZone(query.getOrDefault("from", ""));
         String to = withDefaultZone(query.getOrDefault("to", ""));
         // One extra message shows whether there is another page.
@@ -61,7 +66,10 @@ final class MessagePageHandler {
         JsonNode all = found.report().json().path("items");
         ArrayNode page = response.put("whole", found.complete()).putArray("messages");
         IntStream.range(skip, end).forEach(index -> page.add(all.get(index)));
-        if (items.isEmpty() && !key.isEmpty()) {
+        response.set(
+                "blockingTransactions",
+                HeldBackFormat.FIELDS.toJsonArray(found.report().matches().blocking()));
+        if (items.isEmpty() && !key.isEmpty() && keyBase64.isEmpty()) {
             // An ID that the application chose looks like a key.
             var byId = new FindMessages(filter.clearKey().setMessageId(key).build(), from, to, 1);
             response.put(

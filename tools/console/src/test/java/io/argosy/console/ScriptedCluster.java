@@ -154,7 +154,7 @@ interface ScriptedCluster {
         }
         if (query instanceof FindMessages) {
             return new FindMessages.Result(
-                    new MessageFinder.Result(Samples.mapItems(items, ScriptedCluster::message), true, 0),
+                    new MessageFinder.Result(Samples.mapItems(items, ScriptedCluster::message), true, 0, List.of()),
                     Optional.empty());
         }
         if (query instanceof DescribeGroup group) {

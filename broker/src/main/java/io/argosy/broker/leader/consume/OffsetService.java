@@ -198,6 +198,7 @@ record OffsetService(
         return switch (query.position()) {
             case BEGINNING -> queues.minOffset(topicId, queueId);
             case END -> queues.stableOffset(topicId, queueId);
+            case COMMITTED_END -> queues.committedEndOffset(topicId, queueId);
             case TIMESTAMP ->
                 Math.min(
                         queues.stableOffset(topicId, queueId),

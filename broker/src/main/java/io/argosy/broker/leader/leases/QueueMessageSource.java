@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.HeldBackRanges;
 import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
@@ -23,6 +24,11 @@ public interface QueueMessageSource extends QueueOffsetRanges {
      * reached. Returns at least one message if any exists. Gaps are passed, and do not count.
      */
     CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
+
+    /** See {@link HeldBackRanges#committedEndOffset}. */
+    default long committedEndOffset(int topicId, int queueId) {
+        return maxOffset(topicId, queueId);
+    }
 
     /** Returns the next gaps and aborted ranges at or after the offset. It does a bounded amount of work. */
     default List<OffsetInterval> gaps(int topicId, int queueId, long offset) {
@@ -76,6 +82,11 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             @Override
             public long stableOffset(int topicId, int queueId) {
                 return index.stableOffset(topicId, queueId);
+            }
+
+            @Override
+            public long committedEndOffset(int topicId, int queueId) {
+                return new HeldBackRanges(index, topicId, queueId).committedEndOffset();
             }
 
             @Override

@@ -7,6 +7,7 @@ import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.message.MessageToRecordConverter;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.topic.TopicView;
@@ -101,9 +102,10 @@ final class IncomingMessage {
 
     /** Returns the queue of the message's first key in a compacted topic. */
     int queueOfKey(TopicView topic) {
-        List<String> keys = new ArrayList<>(1);
+        List<ByteBuffer> keys = new ArrayList<>(2);
+        MessageToRecordConverter.originalKeyOf(bytes, position, length).ifPresent(keys::add);
         scanAgain().visitKeys((in, keyPosition, keyLength) -> {
-            keys.add(MessageValidator.decodeText(in, keyPosition, keyLength));
+            keys.add(in.slice(keyPosition, keyLength));
             return false;
         });
         return KeyPartitioner.queueOf(keys.get(0), topic.queueCount());

@@ -6,6 +6,7 @@ import io.argosy.broker.api.UnsupportedFeatures;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.message.MessageToRecordConverter;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.TtlPropertyReader;
 import io.argosy.broker.state.queue.MessageTtls;
@@ -80,7 +81,11 @@ final class MessageValidator {
     static Optional<BrokerError> checkForCompaction(ProtoMessageValidator message, TopicView topic) {
         return MessageAttributeRules.checkForCompaction(
                         topic.name(),
-                        message.keyCount() > 0 || message.messageGroupHash() != 0,
+                        message.keyCount() > 0
+                                || message.messageGroupHash() != 0
+                                || MessageToRecordConverter.originalKeyOf(
+                                                message.bytes(), message.messagePosition(), message.messageLength())
+                                        .isPresent(),
                         TtlPropertyReader.ttlMillisOf(
                                         message.bytes(), message.messagePosition(), message.messageLength())
                                 != 0)
@@ -122,10 +127,13 @@ final class MessageValidator {
     }
 
     private static Optional<BrokerError> checkBody(ProtoMessageValidator message, boolean remoting) {
-        // A Kafka record can be empty, and a remoting consumer retries it through a copy in its retry topic.
+        // A Kafka record can be empty, and so can its copy from an import or from a remoting consumer's retry.
         if (message.bodyLength() == 0
                 && !(remoting && ResourceNames.isRetryTopic(message.topic()))
-                && !hasTombstoneMark(message)) {
+                && !hasTombstoneMark(message)
+                && MessageToRecordConverter.originalOf(
+                                message.bytes().slice(message.messagePosition(), message.messageLength()))
+                        .isEmpty()) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
         }
         if (message.bodyLength() > BODY_BYTES_MAX) {

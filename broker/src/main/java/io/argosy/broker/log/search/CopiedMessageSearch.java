@@ -3,6 +3,7 @@ package io.argosy.broker.log.search;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.saved.SavedQueue;
@@ -120,9 +121,8 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
             Optional<ConsecutiveMessageRange> next = low >= high
                     ? Optional.empty()
                     : upwards
-                            ? queues.locate(topicId, queueId, low, Integer.MAX_VALUE, 1).stream()
-                                    .findFirst()
-                            : queues.rangeBefore(topicId, queueId, high);
+                            ? reader.rangeFrom(topicId, queueId, low, IsolationLevel.READ_UNCOMMITTED)
+                            : queues.rangeBefore(topicId, queueId, high, IsolationLevel.READ_UNCOMMITTED);
             next.filter(range -> range.baseOffset() < high && range.endOffset() > low)
                     .ifPresent(range -> tasks.add(new Task(
                             new SearchPosition(range.logIndex(), range.firstOrdinal() + (upwards ? -1 : range.count())),

@@ -106,7 +106,7 @@ public final class MessageSearch {
         // A client that follows a topic continues at the end, so the end must not pass records that are committed
         // later.
         SearchPosition end = SearchPosition.after(
-                query.newestFirst() || !query.id().isEmpty()
+                query.newestFirst() || !query.id().isEmpty() || query.withHeldBack()
                         ? applied
                         : Math.min(applied, sources.queues.transactions().oldestBeginIndexOf(query.topicIds())));
         // The continuation token may point beyond this replica's applied log, because the replica may have just
@@ -129,7 +129,7 @@ public final class MessageSearch {
         if (!query.id().isEmpty()) {
             return findById(query, next, end);
         }
-        if (!query.key().isEmpty()) {
+        if (query.key().isPresent()) {
             return findByKey(query, next, end);
         }
         long endNanos = nanoClock.getAsLong() + SEARCH_DURATION_MAX.toNanos();
@@ -226,7 +226,8 @@ public final class MessageSearch {
         SearchPosition from = query.newestFirst() ? earlierOf(next.orElse(high), high) : laterOf(next.orElse(low), low);
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
-        SearchMatcher matcher = SearchMatcher.forKey(query.topicIds(), query.key());
+        SearchMatcher matcher =
+                SearchMatcher.forKey(query.topicIds(), query.key().orElseThrow());
         return buildPage(
                 page, search, isOver ? Optional.empty() : visitMatches(search, matcher, from, to, collector(page)));
     }

@@ -1,6 +1,7 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.message.MessageToRecordConverter;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.queue.MessageHashes;
@@ -36,7 +37,7 @@ interface SearchMatcher {
 
     /** Returns a matcher for a message ID. It matches at most one message per log entry. */
     static SearchMatcher forMessageId(String id) {
-        byte[] text = id.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer text = StandardCharsets.UTF_8.encode(id);
         Set<Long> marks = MessageHashes.ofId(id);
         return new SearchMatcher() {
             @Override
@@ -79,8 +80,7 @@ interface SearchMatcher {
         };
     }
 
-    static SearchMatcher forKey(Set<Integer> topicIds, String key) {
-        byte[] text = key.getBytes(StandardCharsets.UTF_8);
+    static SearchMatcher forKey(Set<Integer> topicIds, ByteBuffer key) {
         List<Long> mark = List.of(MessageHashes.ofKey(key));
         List<Long> olderMarks =
                 topicIds.stream().map(id -> MessageHashes.ofKeyInTopic(id, key)).toList();
@@ -100,9 +100,12 @@ interface SearchMatcher {
                 boolean[] found = {false};
                 if (topicIds.contains(topicId)) {
                     SystemPropertyReader.visitKeys(bytes, position, length, (in, at, size) -> {
-                        found[0] = bytesEqual(in, at, size, text);
+                        found[0] = bytesEqual(in, at, size, key);
                         return !found[0];
                     });
+                    found[0] |= MessageToRecordConverter.originalKeyOf(bytes, position, length)
+                            .filter(key::equals)
+                            .isPresent();
                 }
                 return found[0];
             }
@@ -112,9 +115,8 @@ interface SearchMatcher {
                 if (!topicIds.contains(records.topicId()) || !records.batch().mayHaveKeys()) {
                     return;
                 }
-                ByteBuffer wanted = ByteBuffer.wrap(text);
                 for (RecordCursor cursor = records.batch().cursor(); cursor.next(); ) {
-                    if (wanted.equals(cursor.key())) {
+                    if (key.equals(cursor.key())) {
                         ordinals.accept(cursor.index());
                     }
                 }
@@ -133,7 +135,7 @@ interface SearchMatcher {
                             cursor.systemPropertiesPosition(),
                             cursor.systemPropertiesLength(),
                             (in, at, size) -> {
-                                boolean found = bytesEqual(in, at, size, text);
+                                boolean found = bytesEqual(in, at, size, key);
                                 if (found) {
                                     ordinals.accept(ordinal);
                                 }
@@ -144,7 +146,7 @@ interface SearchMatcher {
         };
     }
 
-    private static boolean bytesEqual(ByteBuffer bytes, int position, int length, byte[] text) {
-        return length == text.length && bytes.slice(position, length).equals(ByteBuffer.wrap(text));
+    private static boolean bytesEqual(ByteBuffer bytes, int position, int length, ByteBuffer wanted) {
+        return length == wanted.remaining() && bytes.slice(position, length).equals(wanted);
     }
 }

@@ -1,6 +1,9 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.HeldBackRanges;
+import io.argosy.broker.state.queue.IsolationLevel;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -111,8 +114,11 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 : range.subRange(range.baseOffset(), range.baseOffset() + most);
     }
 
-    /** Omits messages that were just deleted or are corrupt in the log. An unreadable history file fails the read. */
+    /** Omits messages that are uncommitted, just deleted or corrupt in the log. An unreadable history file fails the read. */
     List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange range, boolean newestFirst) {
+        if (!new HeldBackRanges(queues, topicId, queueId).isSearchable(range)) {
+            return List.of();
+        }
         List<StoredMessage> messages =
                 new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
                         .exceptionally(failure -> emptyIfMissing(failure, topicId, range))
@@ -167,16 +173,21 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     }
 
     private Optional<QueueHead> queueHeadStartingAt(MessageSearchQuery query, int queueId, long offset) {
-        return queues.locate(query.topicId(), queueId, offset, Integer.MAX_VALUE, 1).stream()
-                .findFirst()
+        return rangeFrom(query.topicId(), queueId, offset, query.isolation())
                 .map(range -> new QueueHead(queueId, range));
+    }
+
+    Optional<ConsecutiveMessageRange> rangeFrom(int topicId, int queueId, long offset, IsolationLevel isolation) {
+        var offsets = new OffsetInterval(offset, queues.readableEnd(topicId, queueId, isolation));
+        return queues.locate(topicId, queueId, offsets, Integer.MAX_VALUE, 1, Long.MAX_VALUE).stream()
+                .findFirst();
     }
 
     /** Returns the messages from the offset on (before it, if newest first); empty if outside the time range. */
     private Optional<QueueHead> queueHeadInQueryOrder(
             MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
         return query.newestFirst()
-                ? queues.rangeBefore(query.topicId(), queueId, offset)
+                ? queues.rangeBefore(query.topicId(), queueId, offset, query.isolation())
                         .filter(range -> range.timestampMillis() >= query.fromMillis())
                         .map(range -> new QueueHead(queueId, range))
                 : queueHeadStartingAt(query, queueId, offset)

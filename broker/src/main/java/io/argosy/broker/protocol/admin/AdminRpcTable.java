@@ -198,8 +198,8 @@ final class AdminRpcTable {
                 optionalGroupAccess(ListClientsRequest::getGroup),
                 leaderOnlyHandler(new ListClientsHandler(dependencies.leader().clients())::list));
 
-        MessageSearchCommands messages = new MessageSearchCommands(
-                dependencies.topics(), dependencies.state().queues(), dependencies.messages(), changes.auditor());
+        MessageSearchCommands messages =
+                new MessageSearchCommands(dependencies.state(), clock, dependencies.messages(), changes.auditor());
         addUnauditedRpc(
                 AdminGrpc.getFindMessagesMethod(),
                 // A match by key, tag or SQL reveals message content, so it needs the subscribe permission.

@@ -12,8 +12,6 @@ import io.argosy.proto.v1.FinishTransactionRequest;
 import io.argosy.proto.v1.FinishTransactionResponse;
 import io.argosy.proto.v1.KafkaTransaction;
 import io.argosy.proto.v1.ListTransactionsResponse;
-import io.argosy.wire.access.AccessPermission.Action;
-import io.argosy.wire.access.AccessPermission.Resource;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
@@ -43,16 +41,15 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
         return dependencies.state().queues().transactions();
     }
 
-    private boolean canSee(TransactionalProducer producer) {
-        return caller.isAllowed(Action.DESCRIBE, Resource.TRANSACTION, producer.transactionalId())
-                || caller.isAllowed(Action.PUBLISH, Resource.TRANSACTION, producer.transactionalId());
+    private OpenTransactionView view() {
+        return new OpenTransactionView(dependencies.state(), clock, caller);
     }
 
     /** Adds the oldest transactions that the caller may see, and returns whether there are more. */
     boolean addTo(ListTransactionsResponse.Builder response, int limit) {
         long bytes = 0;
         for (TransactionalProducer producer : open().values()) {
-            if (canSee(producer)) {
+            if (view().canSee(producer)) {
                 if (response.getKafkaTransactionsCount() == limit || bytes > LIST_BYTES_MAX) {
                     return true;
                 }
@@ -62,7 +59,7 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
                         .filter(topic -> !topic.isEmpty() && caller.canSeeTopic(topic))
                         .sorted()
                         .toList();
-                KafkaTransaction listed = toProto(producer)
+                KafkaTransaction listed = view().toProto(producer)
                         .addAllTopics(topics.subList(0, Math.min(TOPICS_MAX, topics.size())))
                         .setMoreTopics(topics.size() > TOPICS_MAX)
                         .build();
@@ -71,14 +68,6 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
             }
         }
         return false;
-    }
-
-    private KafkaTransaction.Builder toProto(TransactionalProducer producer) {
-        return KafkaTransaction.newBuilder()
-                .setTransactionalId(canSee(producer) ? producer.transactionalId() : "")
-                .setBeginIndex(producer.beginIndex())
-                .setAgeMillis(Math.max(0, clock.millis() - producer.beginMillis()))
-                .setTimeoutMillis(producer.timeoutMillis());
     }
 
     /** Returns the oldest transactions whose records or staged offsets a consumer group waits for. */
@@ -100,7 +89,7 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
         return byBeginIndex.entrySet().stream()
                 .flatMap(entry -> Stream.ofNullable(open().get(entry.getKey()))
                         .map(producer -> entry.getValue()
-                                .setTransaction(toProto(producer))
+                                .setTransaction(view().toProto(producer))
                                 .build()))
                 .limit(BLOCKING_MAX)
                 .toList();

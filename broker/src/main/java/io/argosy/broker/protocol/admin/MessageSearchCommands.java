@@ -1,10 +1,12 @@
 package io.argosy.broker.protocol.admin;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.access.AccessAuditor;
 import io.argosy.broker.log.search.MessageHistory;
 import io.argosy.broker.log.search.MessageSearch;
 import io.argosy.broker.log.search.MessageSearchHit;
 import io.argosy.broker.log.search.MessageSearchQuery;
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
@@ -27,6 +29,7 @@ import io.argosy.wire.access.AccessPermission;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -92,15 +95,20 @@ final class MessageSearchCommands {
 
     private final TopicCatalog topics;
     private final QueueIndex queues;
+    private final Supplier<OpenTransactionView> transactions;
     private final AdminDependencies.MessageLookup messages;
     private final AccessAuditor auditor;
 
     /** @param auditor records in the audit log which caller reads which topic */
     MessageSearchCommands(
-            TopicCatalog topics, QueueIndex queues, AdminDependencies.MessageLookup messages, AccessAuditor auditor) {
+            ReplicatedState state,
+            InstantSource clock,
+            AdminDependencies.MessageLookup messages,
+            AccessAuditor auditor) {
         this.auditor = auditor;
-        this.topics = topics;
-        this.queues = queues;
+        this.topics = state.topics();
+        this.queues = state.queues();
+        this.transactions = () -> new OpenTransactionView(state, clock, AdminCaller.current());
         this.messages = messages;
     }
 
@@ -111,18 +119,28 @@ final class MessageSearchCommands {
             if (request.getMessageId().isEmpty() && topic.isEmpty() && !searchesAllTopics(request)) {
                 return TopicHandler.noSuchTopic(request.getTopic());
             }
+            Set<Integer> topicIds = searchesAllTopics(request)
+                    ? readableTopics()
+                    : topic.map(named -> Set.of(named.topicId())).orElse(Set.of());
+            // A search by ID has checked no permission on the topic that it names.
+            if (request.getMessageId().isEmpty()) {
+                response.addAllBlockingTransactions(transactions.get().blocking(topicIds));
+            }
+            // The permissions depend on the text key, so a binary key applies only with it.
+            response.setUsedBinaryKey(
+                    request.hasBinaryKey() && !request.getKey().isEmpty());
+            ByteString key = response.getUsedBinaryKey() ? request.getBinaryKey() : request.getKeyBytes();
             MessageSearch.Page page = messages.findMessages(new MessageSearchQuery(
                     request.getMessageId(),
-                    searchesAllTopics(request)
-                            ? readableTopics()
-                            : topic.map(named -> Set.of(named.topicId())).orElse(Set.of()),
-                    request.getKey(),
+                    topicIds,
+                    request.getKey().isEmpty() ? Optional.empty() : Optional.of(key.asReadOnlyByteBuffer()),
                     parseFilter(request),
                     request.getFromMillis(),
                     request.getToMillis() == 0 ? Long.MAX_VALUE : request.getToMillis(),
                     request.getNewestFirst(),
                     request.getLimit() == 0 ? LIMIT_MAX : Math.min(request.getLimit(), LIMIT_MAX),
-                    request.getNext()));
+                    request.getNext(),
+                    request.getWithHeldBack()));
             addFoundMessages(page.messages(), response);
             response.setNext(page.nextPageToken()).setEnd(page.logEndPageToken());
             if (!isUserSearchingByIdOrKey(request.getKey())
@@ -225,8 +243,13 @@ final class MessageSearchCommands {
                 .map(MessageHistory.Event::position)
                 .filter(position -> position.topicId() == topicId && position.offset() >= 0)
                 .findFirst()
-                .flatMap(this::deadlineMillis)
-                .ifPresent(response::setExpiresMillis);
+                .ifPresent(position -> {
+                    deadlineMillis(position).ifPresent(response::setExpiresMillis);
+                    transactions
+                            .get()
+                            .blocking(topicId, position.queueId(), position.offset())
+                            .ifPresent(response::setHeldBackBy);
+                });
         Predicate<MessageHistory.QueuePosition> seen = position -> redaction.canSee(position.topicId());
         history.events().stream()
                 .filter(event -> seen.test(event.position())
@@ -301,6 +324,10 @@ final class MessageSearchCommands {
         missing.ifPresent(permission -> found.setLacks(permission.toString()));
         message.offset().ifPresent(offset -> {
             found.setOffset(offset);
+            transactions
+                    .get()
+                    .blocking(message.topicId(), message.queueId(), offset)
+                    .ifPresent(found::setHeldBackBy);
             deadlineMillis(new MessageHistory.QueuePosition(message.topicId(), message.queueId(), offset))
                     .ifPresent(found::setExpiresMillis);
         });

@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Handles the admin requests that create, alter, delete, list, describe and spread topics. */
@@ -492,11 +493,17 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .setStatus(AdminResponses.OK)
                 .setTopic(AdminResponses.toProto(topic, clock.millis()))
                 .setCanComeBack(call.allReplicasSupportUndo());
+        var transactions = new OpenTransactionView(dependencies.state(), clock, call.caller());
+        response.addAllBlockingTransactions(transactions.blocking(Set.of(topic.topicId())));
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            response.addQueues(QueueInfo.newBuilder()
+            QueueInfo.Builder queue = QueueInfo.newBuilder()
                     .setQueueId(queueId)
                     .setMinOffset(dependencies.state().queues().minOffset(topic.topicId(), queueId))
-                    .setMaxOffset(dependencies.state().queues().maxOffset(topic.topicId(), queueId)));
+                    .setMaxOffset(dependencies.state().queues().maxOffset(topic.topicId(), queueId));
+            transactions
+                    .blocking(topic.topicId(), queueId, queue.getMaxOffset())
+                    .ifPresent(blocking -> queue.setStableOffset(blocking.getOffset()));
+            response.addQueues(queue);
         }
         if (request.getWithUse()) {
             addUsage(topic, request.getWithClients() ? topic.queueCount() : INSPECTED_QUEUES_MAX, response);

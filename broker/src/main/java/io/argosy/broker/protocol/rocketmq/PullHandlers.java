@@ -26,6 +26,7 @@ import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.wire.protocol.CommittedEndPolicy;
 import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +93,13 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
             case TIMESTAMP -> new OffsetQuery(queue, Position.TIMESTAMP, time);
             // Treat an unknown policy as a timestamp query without a timestamp, which the broker API rejects after
             // checking permissions.
-            case UNRECOGNIZED -> new OffsetQuery(queue, Position.TIMESTAMP, OptionalLong.empty());
+            case UNRECOGNIZED ->
+                new OffsetQuery(
+                        queue,
+                        request.getQueryOffsetPolicyValue() == CommittedEndPolicy.NUMBER
+                                ? Position.COMMITTED_END
+                                : Position.TIMESTAMP,
+                        OptionalLong.empty());
         };
         Completion<Long> completion = sink.unaryCallback(offset -> QueryOffsetResponse.newBuilder()
                 .setStatus(Statuses.OK)

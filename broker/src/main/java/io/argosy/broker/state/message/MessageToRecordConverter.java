@@ -12,9 +12,11 @@ import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.protocol.KafkaAttributes;
 import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,11 +91,7 @@ public final class MessageToRecordConverter {
 
     /** @param message a whole message, or only its user properties */
     private static boolean add(RecordBatchBuilder records, ByteBuffer message, ByteBuffer system, ByteBuffer body) {
-        // A producer can put any bytes into the private field. They are ignored unless they are well-formed.
-        ByteBuffer encodedOriginal = lastValueOf(message, RecordAttributes.ORIGINAL_FIELD);
-        RecordCursor original = encodedOriginal.hasRemaining()
-                ? RecordBatchBuilder.decodeKeyAndHeaders(encodedOriginal).orElse(null)
-                : null;
+        RecordCursor original = originalOf(message).orElse(null);
         Map<String, String> convertedHeaders = Map.of();
         if (original != null) {
             records.addHeadersOf(original);
@@ -115,8 +113,19 @@ public final class MessageToRecordConverter {
         if (tag.hasRemaining()) {
             records.addHeader(TAG_HEADER, tag);
         }
-        return records.add(
-                original != null ? original.key() : keyOf(system), nullValue ? null : decompress(system, body));
+        ByteBuffer key = original == null ? null : original.key();
+        return records.add(key != null ? key : keyOf(system), nullValue ? null : decompress(system, body));
+    }
+
+    /** Returns a message's {@link KafkaAttributes}. A producer can put any bytes there, so malformed ones are ignored. */
+    public static Optional<RecordCursor> originalOf(ByteBuffer message) {
+        ByteBuffer encoded = lastValueOf(message, KafkaAttributes.FIELD_NUMBER);
+        return encoded.hasRemaining() ? RecordBatchBuilder.decodeKeyAndHeaders(encoded) : Optional.empty();
+    }
+
+    /** Returns the key in a message's {@link KafkaAttributes}, which takes precedence over its other keys. */
+    public static Optional<ByteBuffer> originalKeyOf(ByteBuffer bytes, int position, int length) {
+        return originalOf(bytes.slice(position, length)).map(RecordCursor::key);
     }
 
     private static boolean contains(Map<String, String> properties, ByteBuffer name, ByteBuffer value) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.protocol.KafkaAttributes;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -20,19 +21,13 @@ final class RecordAttributes {
     static final String NULL_PROPERTY = MessageAttributeRules.NULL_PROPERTY;
 
     /** Is {@code true} if headers were omitted. */
-    static final String TRUNCATED_PROPERTY = "kafka.truncated";
-
-    /**
-     * The private field of a message that keeps the original key and headers if the conversion is not exact. Copies in
-     * retry topics and dead-letter queues store it.
-     */
-    static final int ORIGINAL_FIELD = 1001;
+    static final String TRUNCATED_PROPERTY = KafkaAttributes.TRUNCATED_PROPERTY;
 
     private static final String BASE64_PREFIX = "kafka.base64.";
 
     // These limits leave space for the two properties above.
     private static final int PROPERTIES_MAX = MessageAttributeRules.PROPERTIES_MAX - 2;
-    private static final int BYTES_MAX = MessageAttributeRules.BYTES_MAX - 64;
+    private static final int BYTES_MAX = KafkaAttributes.TEXT_BYTES_MAX;
 
     /** Limits the work for a record, which can have millions of headers. */
     private static final int EXAMINED_HEADERS_MAX = 1024;

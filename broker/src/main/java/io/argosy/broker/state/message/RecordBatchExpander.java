@@ -10,6 +10,7 @@ import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.wire.batch.MessageIdFormatter;
+import io.argosy.wire.protocol.KafkaAttributes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -43,12 +44,6 @@ public final class RecordBatchExpander {
     private static final int QUEUE_ID_FIELD = 13;
 
     private static final int ENCODING_IDENTITY = 1;
-
-    /** The producer's address is not stored. */
-    private static final String BORN_HOST = "kafka";
-
-    /** A larger key and headers are not kept, so that a copy of the message always fits into a log entry. */
-    private static final int ORIGINAL_BYTES_MAX = 1 << 20;
 
     private static final int RECORDS_PER_BOOKMARK = 128;
 
@@ -139,7 +134,7 @@ public final class RecordBatchExpander {
         int size = encodedFieldSize(TOPIC_FIELD, topicBytes)
                 + encodedFieldSize(SYSTEM_PROPERTIES_FIELD, system.remaining())
                 + encodedFieldSize(BODY_FIELD, body.remaining())
-                + (original == null ? 0 : encodedFieldSize(RecordAttributes.ORIGINAL_FIELD, original.remaining()));
+                + (original == null ? 0 : encodedFieldSize(KafkaAttributes.FIELD_NUMBER, original.remaining()));
         for (Map.Entry<String, String> property : properties.entrySet()) {
             size += encodedFieldSize(USER_PROPERTY_FIELD, propertyBytes(property));
         }
@@ -156,7 +151,7 @@ public final class RecordBatchExpander {
         writeField(out, SYSTEM_PROPERTIES_FIELD, system);
         writeField(out, BODY_FIELD, body);
         if (original != null) {
-            writeField(out, RecordAttributes.ORIGINAL_FIELD, original);
+            writeField(out, KafkaAttributes.FIELD_NUMBER, original);
         }
         out.checkNoSpaceLeft();
         return ByteBuffer.wrap(message);
@@ -166,7 +161,7 @@ public final class RecordBatchExpander {
         ByteBuffer key = record.key();
         int bytes =
                 (key == null ? 0 : key.remaining()) + record.encodedHeaders().remaining();
-        return bytes <= ORIGINAL_BYTES_MAX ? RecordBatchBuilder.encodeKeyAndHeaders(record) : null;
+        return bytes <= KafkaAttributes.BYTES_MAX ? RecordBatchBuilder.encodeKeyAndHeaders(record) : null;
     }
 
     private ByteBuffer systemProperties(RecordCursor record, @Nullable String key) throws IOException {
@@ -176,7 +171,7 @@ public final class RecordBatchExpander {
                 + computeEnumSize(BODY_ENCODING_FIELD, ENCODING_IDENTITY)
                 + computeEnumSize(MESSAGE_TYPE_FIELD, ProtoMessageValidator.TYPE_NORMAL)
                 + encodedFieldSize(BORN_TIMESTAMP_FIELD, ProtoFieldWriter.encodedTimeSize(bornMillis))
-                + computeStringSize(BORN_HOST_FIELD, BORN_HOST)
+                + computeStringSize(BORN_HOST_FIELD, KafkaAttributes.BORN_HOST)
                 + computeInt32Size(QUEUE_ID_FIELD, queueId);
         byte[] system = new byte[size];
         CodedOutputStream out = CodedOutputStream.newInstance(system);
@@ -187,7 +182,7 @@ public final class RecordBatchExpander {
         out.writeEnum(BODY_ENCODING_FIELD, ENCODING_IDENTITY);
         out.writeEnum(MESSAGE_TYPE_FIELD, ProtoMessageValidator.TYPE_NORMAL);
         ProtoFieldWriter.writeTimeField(out, BORN_TIMESTAMP_FIELD, bornMillis);
-        out.writeString(BORN_HOST_FIELD, BORN_HOST);
+        out.writeString(BORN_HOST_FIELD, KafkaAttributes.BORN_HOST);
         out.writeInt32(QUEUE_ID_FIELD, queueId);
         out.checkNoSpaceLeft();
         return ByteBuffer.wrap(system);

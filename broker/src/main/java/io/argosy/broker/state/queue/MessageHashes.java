@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.message.MessageToRecordConverter;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.records.DecompressionBuffer;
 import io.argosy.wire.batch.BytesHash;
@@ -39,13 +40,13 @@ public final class MessageHashes {
     }
 
     /** Omits the topic, or a search of 1,000 topics would test 1,000 hashes and always get a false positive. */
-    public static long ofKey(String key) {
-        return BytesHash.hash(key, MESSAGE_KEY_HASH_SEED);
+    public static long ofKey(ByteBuffer key) {
+        return ofKey(key, key.position(), key.remaining());
     }
 
     /** Returns the hash of a message key as computed by the old index format, which included the topic. */
-    public static long ofKeyInTopic(int topicId, String key) {
-        return BytesHash.hash(key, MESSAGE_KEY_HASH_SEED ^ topicId);
+    public static long ofKeyInTopic(int topicId, ByteBuffer key) {
+        return BytesHash.hash(key, key.position(), key.remaining(), MESSAGE_KEY_HASH_SEED ^ topicId);
     }
 
     private static long ofKey(ByteBuffer bytes, int position, int length) {
@@ -73,6 +74,7 @@ public final class MessageHashes {
                 hashes.accept(ofKey(in, at, size));
                 return true;
             });
+            MessageToRecordConverter.originalKeyOf(bytes, position, length).ifPresent(key -> hashes.accept(ofKey(key)));
             position += length;
         }
     }
@@ -98,6 +100,6 @@ public final class MessageHashes {
     private static void forEachHash(PublishRecords records, DecompressionBuffer buffer, LongConsumer hashes) {
         hashes.accept(
                 ofBatch(records.messageIdSeed(), MessageIdFormatter.toMessageIdSeconds(records.timestampMillis())));
-        records.batch().forEachKey(buffer, key -> hashes.accept(ofKey(key, 0, key.remaining())));
+        records.batch().forEachKey(buffer, key -> hashes.accept(ofKey(key)));
     }
 }

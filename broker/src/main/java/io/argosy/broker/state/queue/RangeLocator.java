@@ -97,7 +97,7 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
     }
 
     OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
-        long end = index.stableOffset(topicId, queueId);
+        long end = index.readableEnd(topicId, queueId, IsolationLevel.READ_UNCOMMITTED);
         long from = reader.get()
                 .binarySearchOffset(
                         topicId,
@@ -112,9 +112,9 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
             }
             int place = ordinal - located.get().firstOrdinal();
             if (!located.get().isGap() && place >= 0 && place < located.get().count()) {
-                return isAborted(topicId, queueId, located.get())
-                        ? OptionalLong.empty()
-                        : OptionalLong.of(located.get().baseOffset() + place);
+                return new HeldBackRanges(index, topicId, queueId).isSearchable(located.get())
+                        ? OptionalLong.of(located.get().baseOffset() + place)
+                        : OptionalLong.empty();
             }
             from = located.get().endOffset();
         }
@@ -135,6 +135,7 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
     }
 
     Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
+
         long first = index.minOffset(topicId, queueId);
         Optional<ConsecutiveMessageRange> last = reader.get().lastRangeBelow(topicId, queueId, offset);
         while (last.isPresent() && last.get().isGap() && last.get().baseOffset() > first) {

@@ -10,6 +10,7 @@ import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.HeldBackRanges;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
@@ -65,6 +66,22 @@ class AbortedRecordsTest extends HistoryFixture {
         assertThat(abortedRowCount()).isOne();
         truncate(1, 0, 4);
         assertThat(abortedRowCount()).isZero();
+    }
+
+    @Test
+    void onlyCommittedRecordsBehindAnOpenTransactionAreMissingFromAnExport() {
+        createTopic(CleanupPolicy.DELETE);
+        Claim open = steps.begin(steps.init("open"));
+        steps.send(open, 0, "a");
+        steps.run(false, "b");
+        var heldBack = new HeldBackRanges(leader.queues, 1, 0);
+        assertThat(heldBack.committedEndOffset()).isZero();
+
+        steps.run(true, "c");
+        steps.run(false, "d");
+        moveAndTrimWholeLog(leader);
+
+        assertThat(heldBack.committedEndOffset()).isEqualTo(3);
     }
 
     @Test

@@ -565,7 +565,8 @@ class MessageSearchTest {
         send("orders", 1, "order-1");
         send("bills", 2, "order-1");
         // It has one of the two, so that the answer tells whether it was asked, and how.
-        ByteBuffer filter = BloomFilter.of(new long[] {MessageHashes.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
+        ByteBuffer filter = BloomFilter.of(
+                new long[] {MessageHashes.ofKeyInTopic(topicId("bills"), StandardCharsets.UTF_8.encode("order-1"))}, 1);
         ByteBuffer file = ByteBuffer.allocate(60 + filter.remaining())
                 .putInt(0x41525131)
                 .putLong(1)
@@ -848,7 +849,16 @@ class MessageSearchTest {
 
     private static MessageSearchQuery withFilter(MessageSearchQuery query, MessageFilter filter, String next) {
         return new MessageSearchQuery(
-                "", query.topicIds(), query.key(), filter, 0, Long.MAX_VALUE, query.newestFirst(), query.limit(), next);
+                "",
+                query.topicIds(),
+                query.key(),
+                filter,
+                0,
+                Long.MAX_VALUE,
+                query.newestFirst(),
+                query.limit(),
+                next,
+                false);
     }
 
     private void sendDelayed(int number, int days) {

@@ -39,8 +39,8 @@ class MessageSearchCommandsTest {
 
     private MessageSearchCommands commands(Supplier<MessageSearch.Page> search) {
         return new MessageSearchCommands(
-                leader.topics,
-                leader.state.queues(),
+                leader.state,
+                InstantSource.system(),
                 new AdminDependencies.MessageLookup() {
                     @Override
                     public MessageSearch.Page findMessages(MessageSearchQuery query) {

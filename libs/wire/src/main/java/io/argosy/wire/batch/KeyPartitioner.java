@@ -16,7 +16,11 @@ public final class KeyPartitioner {
     private KeyPartitioner() {}
 
     public static int queueOf(String key, int queues) {
-        ByteBuffer bytes = ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8)).order(ByteOrder.LITTLE_ENDIAN);
+        return queueOf(ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8)), queues);
+    }
+
+    public static int queueOf(ByteBuffer key, int queues) {
+        ByteBuffer bytes = key.slice().order(ByteOrder.LITTLE_ENDIAN);
         int hash = KAFKA_SEED ^ bytes.remaining();
         while (bytes.remaining() >= Integer.BYTES) {
             int word = bytes.getInt() * MULTIPLIER;

@@ -3,6 +3,7 @@ package io.argosy.cli.groups;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.format.LocalTimeFormat;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.GroupSettingsFormat;
@@ -19,7 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Lets {@code argosy consume} distinguish an empty topic from a paused consumer group, or from expired messages. */
+/** Lets {@code argosy consume} distinguish an empty topic from a paused consumer group, or from expired or held-back messages. */
 public final class IdleGroupCheck {
 
     /** A short timeout, because the result is only a hint for the user. */
@@ -63,6 +64,15 @@ public final class IdleGroupCheck {
                 : Optional.of("argosy: so far, " + TextFormatting.formatCount(expired, "message") + " of " + topic
                         + " expired for consumer group " + name + ". Expired messages are dead-lettered,"
                         + " unless the consumer group has --if-expired discard");
+    }
+
+    /** Names the open Kafka transactions that the consumer group waits for in the topic. */
+    public List<String> heldBackNotices(String topic) {
+        return descriptions.stream()
+                .flatMap(group -> group.getBlockingTransactionsList().stream())
+                .filter(blocking -> blocking.getTopic().equals(topic))
+                .map(HeldBackFormat::note)
+                .toList();
     }
 
     /** Says until when the consumer group is paused in any broker group, if it is. */

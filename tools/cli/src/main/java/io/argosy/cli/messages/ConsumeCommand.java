@@ -10,6 +10,7 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.admin.query.KafkaFields;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.groups.IdleGroupCheck;
 import io.argosy.cli.output.ProgressLine;
@@ -43,7 +44,9 @@ import picocli.CommandLine.Parameters;
             "Runs until Ctrl-C, unless you pass --count, --until-end or --idle.",
             "With -o json, prints one object per line. Exits with code 5 if fewer than --count"
                     + " messages arrived, if writing the output failed, or if the consumer group is paused. The"
-                    + " command can detect a pause only if you pass the cluster secret."
+                    + " command can detect a pause only if you pass the cluster secret.",
+            "Also exits with code 5 if an export is incomplete: an open Kafka transaction holds back committed messages"
+                    + " from --until-end without --group, or the key and headers of a Kafka record are too large."
         },
         footer = {
             "argosy consume orders --group billing --count 10",
@@ -129,6 +132,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private boolean quiet;
 
     private long consumedCount;
+    private boolean incomplete;
+    private boolean reportedHeldBack;
     private long lastMessageNanos;
     /** Turned off once a check takes longer than {@link #SLOW_IDLE_CHECK_NANOS}. */
     private boolean checksIdleGroup = true;
@@ -153,10 +158,10 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         try (RetryingClusterClient client = connection.config().client(requestTimeout());
                 ProgressLine progress =
                         new ProgressLine("messages", quiet ? connection.progressWriter() : Optional.empty())) {
+            var printer =
+                    new MessagePrinter(connection, raw, !quiet && TopicBrowser.brokerGroupCount(client, topic) > 1);
             // The sink prints a message, and returns false if the output could not be written.
-            Predicate<ReceivedMessage> sink = quiet
-                    ? message -> true
-                    : new MessagePrinter(connection, raw, TopicBrowser.brokerGroupCount(client, topic) > 1)::print;
+            Predicate<ReceivedMessage> sink = quiet ? message -> true : printer::print;
             Predicate<ReceivedMessage> counting = message -> {
                 boolean taken = sink.test(message);
                 if (taken) {
@@ -171,6 +176,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             } else {
                 browseTopic(client, start, counting);
             }
+            if (printer.incompleteCount() > 0) {
+                incomplete = true;
+                connection.printNote(
+                        "argosy: " + TextFormatting.formatCountWithWasOrWere(printer.incompleteCount(), "message")
+                                + " marked as incomplete, because " + KafkaFields.INCOMPLETE_REASON
+                                + ". Copy such records with a Kafka client");
+            }
         } catch (ArgosyException.Refused e) {
             throw MissingTopicErrors.explain(e, topic, connection.config());
         }
@@ -181,7 +193,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     () -> TextFormatting.formatCount(consumedCount, "message") + System.lineSeparator());
         }
         if (count == Long.MAX_VALUE || consumedCount >= count) {
-            return pauseNotice.isPresent() && consumedCount < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+            return incomplete || (pauseNotice.isPresent() && consumedCount < count)
+                    ? CliExitCodes.PARTIAL
+                    : CliExitCodes.OK;
         }
         connection.printNote(TextFormatting.format(
                 "argosy: received %,d of %s", consumedCount, TextFormatting.formatCount(count, "message")));
@@ -246,7 +260,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         }
     }
 
-    /** Tells the user about a pause or expired messages, because the topic would otherwise look empty. */
+    /** Tells the user about a pause, or expired or held-back messages, because the topic would otherwise look empty. */
     private void explainIdleGroup(String name) {
         if (!checksIdleGroup) {
             return;
@@ -257,6 +271,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         checksIdleGroup = System.nanoTime() - startNanos < SLOW_IDLE_CHECK_NANOS;
         now.filter(text -> !now.equals(pauseNotice)).ifPresent(connection::printNote);
         pauseNotice = now;
+        if (!reportedHeldBack) {
+            List<String> notices = check.heldBackNotices(Namespaces.join(namespace, topic));
+            notices.forEach(connection::printNote);
+            reportedHeldBack = !notices.isEmpty();
+        }
         if (expiryNotice.isEmpty()) {
             expiryNotice = check.expiryNotice(Namespaces.join(namespace, topic));
             expiryNotice.ifPresent(connection::printNote);
@@ -286,13 +305,17 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private void browseTopic(
             RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
         try (TopicBrowser browser = new TopicBrowser(client, topic, filter.tags(), filter.sql(), start, queue)) {
+            if (untilEnd && !browser.includeHeldBackMessages()) {
+                connection.printNote(
+                        "argosy: the broker is too old to report messages that an open Kafka transaction holds back");
+            }
             lastMessageNanos = System.nanoTime();
             while (consumedCount < count && !(untilEnd && browser.hasReadPreexistingMessages())) {
                 Optional<List<ReceivedMessage>> messages = browser.next(pollTimeout(), untilEnd);
                 if (messages.isEmpty()) {
                     boolean awaitsOldMessages = untilEnd && !browser.hasReadPreexistingMessages();
                     if ((isIdle() || awaitsOldMessages) && isFinished(browser)) {
-                        return;
+                        break;
                     }
                     continue;
                 }
@@ -307,6 +330,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     }
                 }
                 lastMessageNanos = System.nanoTime();
+            }
+            List<String> heldBack = untilEnd && consumedCount < count ? browser.heldBackOffsets() : List.of();
+            if (!heldBack.isEmpty()) {
+                incomplete = true;
+                HeldBackReport.print(connection, Namespaces.join(namespace, topic), heldBack);
             }
         }
     }

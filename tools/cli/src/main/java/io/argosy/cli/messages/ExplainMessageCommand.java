@@ -3,6 +3,7 @@ package io.argosy.cli.messages;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.DisplayMessage.Content;
 import io.argosy.admin.query.ExplainMessage;
@@ -55,7 +56,7 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
         Message message = DisplayMessage.parse(result.history().getMessage());
         Content content = Content.of(message, result.history().getLacks());
         StringBuilder text = new StringBuilder();
-        String keys = content.keys().isEmpty() ? "" : "  key " + String.join(", ", content.keys());
+        String keys = content.keyLabels().isEmpty() ? "" : "  key " + String.join(", ", content.keyLabels());
         String trace = content.traceParent().map(parent -> ", trace " + parent).orElse("");
         appendLine(text, message.getSystemProperties().getMessageId() + keys);
         appendLine(
@@ -76,6 +77,10 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
             appendLine(text, "");
             appendLine(
                     text, "Now " + MessageTraceFormat.PARKED_TRANSACTION_TEXT + ": " + MessageTraceFormat.RESOLVE_HINT);
+        }
+        if (result.history().hasHeldBackBy()) {
+            appendLine(text, "");
+            appendLine(text, HeldBackFormat.describe(result.history().getHeldBackBy()));
         }
         if (result.history().getFatesCount() > 0) {
             appendLine(text, "");

@@ -1,7 +1,5 @@
 package io.argosy.cli.messages;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -10,18 +8,19 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.protobuf.ByteString;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.admin.query.KafkaFields;
 import io.argosy.cli.messages.InputLineReader.Line;
 import io.argosy.client.Message;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.protocol.KafkaAttributes;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +38,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     private static final Pattern EXPORTED_FIELD = Pattern.compile(
             "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
                     + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority|expiresAt"
-                    + "|tombstone");
+                    + "|tombstone|keyBase64|kafkaHeaders|incomplete|heldBackBy");
 
     private static final Set<String> EXPORTED_KINDS = Set.of("Message", "DeadLetter");
 
@@ -54,6 +53,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     private final Set<String> unknownFields = new TreeSet<>();
     private final boolean keepsIds;
     private boolean keepsQueues;
+    private boolean keepsQueueIds;
 
     /**
      * @param keepsIds whether each message gets the ID in its field {@code messageId}
@@ -67,6 +67,11 @@ final class JsonLinesFormat implements LineToMessageParser {
     /** Leaves the choice of queue to the producer, which selects it by key in a compacted topic. */
     void ignoreSourceQueues() {
         keepsQueues = false;
+    }
+
+    /** Sends each message to the queue that has the number of its source queue. */
+    void keepQueueIds() {
+        keepsQueueIds = true;
     }
 
     @Override
@@ -141,7 +146,17 @@ final class JsonLinesFormat implements LineToMessageParser {
         // In a line from another source, these common field names have the application's own meaning.
         boolean exported = EXPORTED_KINDS.contains(read.path("kind").asText());
         if (!exported) {
-            Stream.of("priority", "expiresAt").filter(read::has).forEach(unknownFields::add);
+            Stream.of("priority", "expiresAt", "incomplete").filter(read::has).forEach(unknownFields::add);
+        }
+        CommandFailure.throwUsageErrorIf(
+                exported && read.path("incomplete").asBoolean(),
+                "the export of this record is incomplete, because " + KafkaFields.INCOMPLETE_REASON
+                        + "; to send it anyway, remove the field incomplete");
+        // Only a Kafka record can have an empty value.
+        if (read.hasNonNull("keyBase64")
+                || read.hasNonNull("kafkaHeaders")
+                || (exported && body.length == 0 && !tombstone)) {
+            message.kafkaAttributes(parseKafkaAttributes(read, keys).encode());
         }
         Optional<String> priority = exported ? fieldValue(read.path("priority"), "priority") : Optional.empty();
         priority.map(LineToMessageParser::parsePriority).ifPresent(message::priority);
@@ -151,6 +166,12 @@ final class JsonLinesFormat implements LineToMessageParser {
                 .filter(queue -> keepsQueues && priority.isEmpty())
                 .ifPresent(queue ->
                         message.partitionKey(queue + read.path("brokerGroup").asText()));
+        if (keepsQueueIds && priority.isEmpty()) {
+            String queueId = read.path("queueId").asText();
+            CommandFailure.throwUsageErrorIf(
+                    !queueId.matches("\\d{1,9}"), "--keep-queue-ids requires a queue number in the field queueId");
+            message.queueIndex(Integer.parseInt(queueId));
+        }
         if (read.path("waits").asBoolean()) {
             message.deliverAt(deliveryTime(fieldValue(read.path("due"), "due")
                     .orElseThrow(() -> CommandFailure.usage("the message's transaction was not committed when it was"
@@ -167,7 +188,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                 ? Optional.empty()
                 : Optional.of("these JSON fields were not imported: "
                         + ControlCharEscaper.escape(String.join(", ", unknownFields))
-                        + ". The fields of a message are body or bodyBase64, keys, tag, properties, messageGroup and,"
+                        + ". The fields of a message are body or bodyBase64, keys, keyBase64, kafkaHeaders, tag, properties, messageGroup and,"
                         + " with --producer-name, messageId. For a time to live, use --ttl or the property ARGOSY_TTL_MS."
                         + (unknownFields.contains("priority")
                                 ? " To import a priority, add \"kind\":\"Message\" to the line."
@@ -226,17 +247,43 @@ final class JsonLinesFormat implements LineToMessageParser {
         return parser.hasToken(JsonToken.VALUE_NULL) ? JSON.nullNode() : TextNode.valueOf(parser.getText());
     }
 
-    private static byte[] parseBody(JsonNode read, boolean tombstone) {
-        Optional<byte[]> text = fieldValue(read.path("body"), "body").map(body -> body.getBytes(UTF_8));
-        Optional<byte[]> binary =
-                fieldValue(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decodeBase64);
+    private static KafkaAttributes parseKafkaAttributes(JsonNode read, List<String> keys) {
+        JsonNode given = read.path("kafkaHeaders");
         CommandFailure.throwUsageErrorIf(
-                text.isPresent()
-                        && binary.isPresent()
-                        && binary.get().length > 0
-                        && !Arrays.equals(text.get(), binary.get()),
-                "the line has both body and bodyBase64, and they differ; remove one of them");
-        return text.or(() -> binary)
+                read.hasNonNull("kafkaHeaders") && !given.isArray(), "the field kafkaHeaders is not a JSON array");
+        List<KafkaAttributes.Header> headers = new ArrayList<>();
+        for (JsonNode header : given) {
+            Optional<ByteString> name = parseBytes(header, "name");
+            CommandFailure.throwUsageErrorIf(
+                    name.isEmpty() || !(header.has("value") || header.has("valueBase64")),
+                    "each item of kafkaHeaders needs name or nameBase64, and value or valueBase64");
+            headers.add(new KafkaAttributes.Header(name.orElseThrow(), parseBytes(header, "value")));
+        }
+        Optional<String> textKey = fieldValue(read.path("messageGroup"), "messageGroup")
+                .or(() -> keys.stream().findFirst());
+        return new KafkaAttributes(
+                parseBase64(read, "keyBase64").or(() -> textKey.map(ByteString::copyFromUtf8)), headers);
+    }
+
+    /** Reads bytes that are given either as text, or in the field whose name ends with Base64. */
+    private static Optional<ByteString> parseBytes(JsonNode object, String field) {
+        Optional<ByteString> text = fieldValue(object.path(field), field).map(ByteString::copyFromUtf8);
+        Optional<ByteString> binary = parseBase64(object, field + "Base64");
+        if (text.isPresent() && binary.isPresent() && !binary.get().isEmpty() && !text.equals(binary)) {
+            throw CommandFailure.usage(
+                    "the line has both " + field + " and " + field + "Base64, and they differ; remove one of them");
+        }
+        return text.or(() -> binary);
+    }
+
+    private static Optional<ByteString> parseBase64(JsonNode object, String field) {
+        return fieldValue(object.path(field), field)
+                .map(base64 -> KafkaFields.decodeBase64(base64, "the field " + field));
+    }
+
+    private static byte[] parseBody(JsonNode read, boolean tombstone) {
+        return parseBytes(read, "body")
+                .map(ByteString::toByteArray)
                 .or(() -> tombstone ? Optional.of(new byte[0]) : Optional.empty())
                 .orElseThrow(() -> CommandFailure.usage(
                         "the line has no body; use the format that 'argosy consume -o jsonl' prints"));
@@ -255,13 +302,5 @@ final class JsonLinesFormat implements LineToMessageParser {
     private static Instant deliveryTime(String text) {
         return TimeArgumentParser.parseWithOffset(text)
                 .orElseThrow(() -> CommandFailure.usage("the field due is not a time, such as 2026-01-31T12:00:00Z"));
-    }
-
-    private static byte[] decodeBase64(String base64) {
-        try {
-            return Base64.getDecoder().decode(base64);
-        } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage("the field bodyBase64 is not valid Base64");
-        }
     }
 }

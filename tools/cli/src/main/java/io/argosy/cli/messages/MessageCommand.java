@@ -5,6 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.admin.query.DisplayMessage;
@@ -19,6 +20,7 @@ import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +103,10 @@ public final class MessageCommand extends ParentCommand {
             StringBuilder text = new StringBuilder();
             appendLine(text, "id", message.id());
             appendLine(text, "topic", message.topic() + ", " + message.location());
+            appendLine(
+                    text,
+                    "held back",
+                    message.heldBackBy().map(HeldBackFormat::describe).orElse(""));
             appendLine(text, "stored", message.storedAt().toString());
             appendLine(
                     text,
@@ -112,6 +118,7 @@ public final class MessageCommand extends ParentCommand {
             appendLine(text, "priority", content.priority().map(String::valueOf).orElse(""));
             appendLine(text, "trace", content.traceParent().orElse(""));
             content.properties().forEach((name, value) -> appendLine(text, "property", name + " = " + value));
+            content.kafka().headerLines().forEach(header -> appendLine(text, "header", header));
             return text + System.lineSeparator() + message.singleLineBody() + System.lineSeparator();
         }
 
@@ -139,16 +146,23 @@ public final class MessageCommand extends ParentCommand {
         @Option(
                 names = {"-k", "--key"},
                 paramLabel = "KEY",
-                required = true,
                 description = "Message key to search for (exact match)")
-        private String key = "";
+        private @Nullable String key;
+
+        @Option(
+                names = "--key-base64",
+                paramLabel = "BASE64",
+                description = "Key to search for, in Base64. Use it instead of --key for a Kafka key that is not text")
+        private @Nullable String keyBase64;
 
         @Mixin
         private final SearchOptions searchOptions = new SearchOptions();
 
         @Override
         public Integer call() {
-            if (key.isEmpty()) {
+            CommandFailure.throwUsageErrorIf(
+                    (key == null) == (keyBase64 == null), "specify either --key or --key-base64");
+            if ("".equals(key)) {
                 throw CommandFailure.usage("--key is empty; specify a key, or run 'argosy message list "
                         + (topic == null ? "TOPIC" : ShellQuoting.quoteLastArgument(topic)) + "' to list all messages");
             }
@@ -156,7 +170,11 @@ public final class MessageCommand extends ParentCommand {
             // script variable.
             CommandFailure.rejectIfPresent("".equals(topic), "the topic name is empty; omit it to search all topics");
             var request = FindMessagesRequest.newBuilder().setTopic(topic == null ? "" : topic);
-            return searchOptions.searchAndPrint(connection, request.setKey(key));
+            return searchOptions.searchAndPrint(
+                    connection,
+                    keyBase64 == null
+                            ? request.setKey(Objects.requireNonNull(key))
+                            : FindMessages.withBase64Key(request, keyBase64));
         }
     }
 
@@ -231,6 +249,10 @@ public final class MessageCommand extends ParentCommand {
                     && connection.output().isTable()) {
                 connection.printNote(
                         "argosy: a parked transaction needs your decision: " + MessageTraceFormat.RESOLVE_HINT);
+            }
+            if (!result.blocking().isEmpty()) {
+                result.blocking().forEach(blocking -> connection.printNote(HeldBackFormat.note(blocking)));
+                connection.printNote("argosy: held-back records that were sent in a transaction are not shown yet");
             }
             if (result.complete()) {
                 if (result.messages().isEmpty() && connection.output().isTable()) {

@@ -14,6 +14,7 @@ final class MessagePrinter {
     private final BinaryBodyWarning binaryWarning = new BinaryBodyWarning();
     private boolean showsBrokerGroup;
     private String firstBrokerGroup = "";
+    private long incompleteCount;
 
     /**
      * Creates a printer.
@@ -32,8 +33,14 @@ final class MessagePrinter {
     /** Prints a message. Returns false if writing failed, after which nothing more can be printed. */
     boolean print(ReceivedMessage message) {
         DisplayMessage shown = DisplayMessage.of(message);
+        incompleteCount += !output.isTable() && shown.content().kafka().incomplete() ? 1 : 0;
         output.printStreamItem("Message", shown, DisplayMessage.FIELDS, () -> formatLine(shown));
         return !options.isOutputBroken();
+    }
+
+    /** Returns the number of messages that were exported without their whole key and headers. */
+    long incompleteCount() {
+        return incompleteCount;
     }
 
     private String formatLine(DisplayMessage message) {

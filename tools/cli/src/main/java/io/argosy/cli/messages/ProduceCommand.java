@@ -2,6 +2,7 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.MissingTopicErrors;
@@ -11,6 +12,7 @@ import io.argosy.admin.change.SendMessage;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.admin.query.KafkaFields;
 import io.argosy.cli.basics.RemovableShutdownHook;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.output.ProgressLine;
@@ -20,7 +22,9 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.protocol.KafkaAttributes;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -120,6 +124,18 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private List<String> keys = new ArrayList<>();
 
     @Option(
+            names = "--key-base64",
+            paramLabel = "BASE64",
+            description = "Key in Base64. Use it instead of --key for a Kafka key that is not text")
+    private @Nullable String keyBase64;
+
+    @Option(
+            names = "--keep-queue-ids",
+            description =
+                    "With --format json: send each message to the queue in its field queueId, even in a compacted topic")
+    private boolean keepsQueueIds;
+
+    @Option(
             names = {"-t", "--tag"},
             paramLabel = "TAG",
             description = "Message tag, on which consumers can filter")
@@ -196,6 +212,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private LineToMessageParser lineFormat = new LineToMessageParser.PlainFormat();
 
     private long startNanos;
+    private Optional<ByteBuffer> binaryKey = Optional.empty();
+    private boolean hasSentKafkaAttributes;
     private int highestPriority;
 
     /** The number of input lines with more CSV cells than {@code --format} has fields, for the final warning. */
@@ -255,9 +273,13 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     @Override
     public Integer call() throws IOException {
         connection.namespace(namespace);
+        if (keyBase64 != null) {
+            useBase64Key(keyBase64);
+        }
         if (source.tombstone) {
             CommandFailure.throwUsageErrorIf(
-                    keys.isEmpty() && messageGroup == null, "--tombstone requires --key or --message-group");
+                    keys.isEmpty() && keyBase64 == null && messageGroup == null,
+                    "--tombstone requires --key, --key-base64 or --message-group");
             source.text = "";
             properties.put(MessageAttributeRules.NULL_PROPERTY, "true");
         }
@@ -268,6 +290,13 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         if (format != null) {
             CommandFailure.throwUsageErrorIf(source.file == null, "--format requires --file");
             lineFormat = LineToMessageParser.of(format, producerName != null, priority == null);
+        }
+        if (keepsQueueIds) {
+            if (!(lineFormat instanceof JsonLinesFormat json) || queue != null || partitionKey != null) {
+                throw CommandFailure.usage(
+                        "--keep-queue-ids requires --format json, and cannot be combined with --queue or --partition-key");
+            }
+            json.keepQueueIds();
         }
         CommandFailure.throwUsageErrorIf(
                 columns != null && (source.file == null || format != null),
@@ -294,6 +323,18 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         long count = source.count == null ? 0 : source.count;
         CommandFailure.throwUsageErrorIf(count < 1 || sizeBytes < 1, "--count and --size must be 1 or more");
         return send(repeatedBodies(count, "x".repeat(sizeBytes).getBytes(UTF_8)));
+    }
+
+    private void useBase64Key(String base64) {
+        CommandFailure.throwUsageErrorIf(
+                !keys.isEmpty() || messageGroup != null || format != null || columns != null,
+                "--key-base64 cannot be combined with --key, --message-group, --format or --columns");
+        ByteString key = KafkaFields.decodeBase64(base64, "--key-base64");
+        binaryKey = Optional.of(new KafkaAttributes(Optional.of(key), List.of()).encode());
+        // The consumers of other protocols see only a text key.
+        KafkaFields.text(key)
+                .filter(text -> !text.isBlank() && key.size() <= KafkaAttributes.TEXT_BYTES_MAX)
+                .ifPresent(keys::add);
     }
 
     private int sendFile(Path file) throws IOException {
@@ -381,6 +422,19 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         return producer.compression(compression);
     }
 
+    /**
+     * Keeps the order of the lines, although the producer orders messages with Kafka attributes only among themselves. The first such
+     * message waits for all earlier ones, and all later ones get at least empty attributes.
+     */
+    private Message buildInOrder(Producer producer, byte[] line) {
+        Message message = buildMessage(line);
+        if (!hasSentKafkaAttributes && message.kafkaAttributes().isPresent()) {
+            hasSentKafkaAttributes = true;
+            producer.flush();
+        }
+        return message;
+    }
+
     private Message buildMessage(byte[] line) {
         Message message = withOptions(() -> lineFormat.parseLine(topic, line));
         CommandFailure.throwUsageErrorIf(producerName != null && message.id().isEmpty(), "the line has no message ID");
@@ -392,7 +446,11 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     /** @throws CommandFailure if the builder rejects a value of the line or of an option */
     private Message withOptions(Supplier<Message.Builder> line) {
         try {
-            return applyOptions(line.get()).build();
+            Message.Builder builder = applyOptions(line.get());
+            Message message = builder.build();
+            return hasSentKafkaAttributes && message.kafkaAttributes().isEmpty()
+                    ? builder.kafkaAttributes(ByteBuffer.allocate(0)).build()
+                    : message;
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
@@ -402,6 +460,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         message.keys(keys.toArray(String[]::new));
         Optional.ofNullable(tag).ifPresent(message::tag);
         properties.forEach(message::property);
+        binaryKey.ifPresent(message::kafkaAttributes);
         Optional.ofNullable(partitionKey).ifPresent(message::partitionKey);
         Optional.ofNullable(queue).ifPresent(message::queueIndex);
         Optional.ofNullable(messageGroup).ifPresent(message::messageGroup);
@@ -428,7 +487,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 RemovableShutdownHook hook =
                         new RemovableShutdownHook(() -> connection.printNote("argosy: " + sends.stop(producer)));
                 try {
-                    sends.send(producer, bodies, this::buildMessage, this::throttle, progress);
+                    sends.send(producer, bodies, line -> buildInOrder(producer, line), this::throttle, progress);
                 } finally {
                     hook.remove();
                 }
@@ -463,7 +522,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             for (Optional<InputLineReader.Line> next = bodies.next(); next.isPresent(); next = bodies.next()) {
                 throttle(progress.count());
                 try {
-                    producer.sendOneWay(BulkMessageSender.buildMessage(this::buildMessage, next.get()));
+                    producer.sendOneWay(
+                            BulkMessageSender.buildMessage(line -> buildInOrder(producer, line), next.get()));
                     progress.add(1);
                 } catch (CommandFailure | ArgosyException.Refused e) {
                     if (e instanceof ArgosyException.Refused topicRejected && isTopicError(topicRejected)) {

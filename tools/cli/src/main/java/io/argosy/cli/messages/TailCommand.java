@@ -5,9 +5,11 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.query.DisplayMessage;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
 import io.argosy.proto.v1.FoundMessage;
@@ -17,8 +19,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,6 +65,9 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
 
     /** Maps each broker group's name to the pagination token from which its next new messages are read. */
     private final Map<String, String> pageTokens = new HashMap<>();
+
+    /** The begin index of the newest Kafka transaction that was reported, by broker group. */
+    private final Map<String, Long> reportedTransactions = new ConcurrentHashMap<>();
 
     private final BinaryBodyWarning binaryWarning = new BinaryBodyWarning();
 
@@ -126,6 +133,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
             var page = request.clone().setNewestFirst(true).setLimit(wanted - messages.size());
             FindMessagesResponse response = fetchPage(admin, group, page.setNext(following));
             response.getMessagesList().forEach(found -> messages.add(DisplayMessage.of(found, group.name())));
+            reportOnce(group, response.getBlockingTransactionsList().stream());
             end = end.isEmpty() ? response.getEnd() : end;
             following = response.getNext();
         } while (!following.isEmpty() && messages.size() < lines && System.nanoTime() - endNanos < 0);
@@ -141,7 +149,19 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
             print(template, DisplayMessage.of(found, group.name()));
         }
         pageTokens.put(group.name(), response.getNext().isEmpty() ? response.getEnd() : response.getNext());
+        reportOnce(group, response.getBlockingTransactionsList().stream().filter(HeldBackFormat::isLasting));
         return !response.getNext().isEmpty();
+    }
+
+    private void reportOnce(Group group, Stream<BlockingTransaction> transactions) {
+        long reported = reportedTransactions.getOrDefault(group.name(), 0L);
+        transactions
+                .filter(blocking -> blocking.getTransaction().getBeginIndex() > reported)
+                .forEach(blocking -> {
+                    connection.printNote(HeldBackFormat.note(blocking));
+                    reportedTransactions.merge(
+                            group.name(), blocking.getTransaction().getBeginIndex(), Math::max);
+                });
     }
 
     private static FindMessagesResponse fetchPage(AdminClient admin, Group group, FindMessagesRequest.Builder request) {

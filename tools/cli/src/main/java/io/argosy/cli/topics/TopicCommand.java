@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.CreateTopic;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.query.DescribeTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -18,6 +19,7 @@ import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -165,7 +167,10 @@ public final class TopicCommand extends ParentCommand {
                                     .orElse("")
                             + ListTopicsCommand.formatLogUsageTable(found.logUsages())
                             + System.lineSeparator()
-                            + TerminalTable.render(DescribeTopic.QUEUE_FIELDS, found.queues()));
+                            + TerminalTable.render(DescribeTopic.QUEUE_FIELDS, found.queues())
+                            + found.blocking().stream()
+                                    .map(blocking -> HeldBackFormat.describe(blocking) + System.lineSeparator())
+                                    .collect(Collectors.joining()));
         }
     }
 }

@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ClusterPerClass;
+import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -20,20 +22,77 @@ final class KafkaTransactionCommandsTest extends ClusterPerClass {
 
     private static final String ID = "billing's job";
 
-    @Test
-    void transactionThatHoldsBackAConsumerGroupIsNamedListedAndAborted() throws Exception {
-        runOk("topic create invoices --queues 1");
-        runOk("produce invoices -m before");
-        var producer = new KafkaProducer<>(
+    private KafkaProducer<String, String> transactionalProducer(String id) {
+        return new KafkaProducer<>(
                 Map.of(
                         "bootstrap.servers",
                         cluster.kafkaBootstrapServers(),
                         "transactional.id",
-                        ID,
+                        id,
                         "transaction.timeout.ms",
                         600_000),
                 new StringSerializer(),
                 new StringSerializer());
+    }
+
+    @Test
+    void exportsAndSearchesNameTheTransactionThatHoldsMessagesBack() throws Exception {
+        runOk("topic create payments --queues 2");
+        runOk("produce payments -m first --queue 0");
+        try (var producer = transactionalProducer("checkout")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("payments", 0, "invoice", "undecided"))
+                    .get();
+            assertThat(runOk("consume payments --until-end").lines())
+                    .as("nothing committed is missing")
+                    .hasSize(1);
+            String id = runOk("produce payments -m paid --key invoice --queue 0 -o json")
+                    .text("messageId");
+            runOk("produce payments -m elsewhere --queue 1");
+
+            String named = "Kafka transaction of checkout";
+            Run export = run("consume payments --until-end");
+            export.assertFailed(CliExitCodes.PARTIAL, "offsets 1 to 2 of queue 0", named);
+            assertThat(export.lines()).containsExactlyInAnyOrder("0/0  first", "1/0  elsewhere");
+            Run.of("consume payments --until-end --endpoints", cluster.endpoints())
+                    .assertFailed(CliExitCodes.PARTIAL, "offsets 1 to 2 of queue 0", "argosy txn list");
+            runOk("consume payments --until-end --queue 1");
+            runOk("consume payments --until-end --group ledger").assertErrContains(named);
+            for (String search : List.of(
+                    "query payments --key invoice",
+                    "query --key invoice --oldest-first",
+                    "list payments",
+                    "list payments --oldest-first")) {
+                Run found = runOk("message " + search + " -o json").assertErrContains(named);
+                assertThat(found.out()).doesNotContain("undecided");
+                assertThat(found.items())
+                        .hasSize(search.startsWith("list") ? 3 : 1)
+                        .filteredOn(item -> item.has("heldBackBy"))
+                        .map(item -> item.get("body").asText() + " "
+                                + item.at("/heldBackBy/transactionalId").asText())
+                        .containsExactly("paid checkout");
+            }
+            runOk("message get", id).assertOutContains("paid", named);
+            runOk("message explain", id).assertOutContains("offset 2", named);
+            assertThat(runOk("tail payments --no-follow --format %v")
+                            .assertErrContains(named)
+                            .lines())
+                    .containsExactly("first", "elsewhere");
+            runOk("topic describe payments").assertOutContains("STABLE OFFSET", named);
+
+            producer.abortTransaction();
+
+            assertThat(runOk("consume payments --until-end").lines()).hasSize(3);
+            assertThat(runOk("message list payments -o json").toString()).doesNotContain("undecided", "checkout");
+        }
+    }
+
+    @Test
+    void transactionThatHoldsBackAConsumerGroupIsNamedListedAndAborted() throws Exception {
+        runOk("topic create invoices --queues 1");
+        runOk("produce invoices -m before");
+        var producer = transactionalProducer(ID);
         try {
             producer.initTransactions();
             producer.beginTransaction();

@@ -101,6 +101,10 @@ final class LineToMessageParserTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            {"body":"a","keyBase64":"?"}                | keyBase64 is not valid Base64
+            {"body":"a","kafkaHeaders":{"h":"v"}}       | kafkaHeaders is not a JSON array
+            {"body":"a","kafkaHeaders":["h","v"]}       | needs name or nameBase64
+            {"body":"a","kafkaHeaders":[{"name":"h"}]}  | value or valueBase64
             {"body":"a","properties":["h","v"]}         | properties is not a JSON object
             {"body":"a","properties":{"h":"1","h":"2"}} | occurs twice
             {"body":"a","bodyBase64":"Yg=="}            | both body and bodyBase64

@@ -9,6 +9,7 @@ import static io.argosy.admin.format.TextFormatting.quoteTrailingShellArgs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.AggregatedGroupStats.Backlog;
 import io.argosy.admin.health.GroupMeasurements.DisconnectedConsumer;
@@ -41,9 +42,6 @@ import java.util.stream.Stream;
 public final class ConsumerGroupHealthRules {
 
     private static final int FAILURES_SHOWN_MAX = 3;
-
-    /** Every Kafka transaction delays consumers briefly. */
-    private static final long BLOCKING_MILLIS_MIN = 5000;
 
     private final GroupMeasurements measurements;
     private final AggregatedGroupStats stats;
@@ -159,9 +157,7 @@ public final class ConsumerGroupHealthRules {
                         stats.pause().isEmpty() && !stats.backoffByTopic().containsKey(level.topic()))
                 .limit(FAILURES_SHOWN_MAX)
                 .forEach(level -> issues.add(starvedLevelIssue(level)));
-        itemsOfGroupDescription(DescribeGroupResponse::getBlockingTransactionsList)
-                .filter(blocking -> blocking.getTransaction().getAgeMillis() >= BLOCKING_MILLIS_MIN)
-                .forEach(blocking -> issues.add(blockingTransactionIssue(blocking)));
+        blockingTransactions().forEach(blocking -> issues.add(blockingTransactionIssue(blocking)));
         // List a pause and an open transaction first, because they explain the other issues.
         issues.sort(Comparator.comparing((HealthIssue issue) -> issue.kind() != HealthIssueKind.PAUSED)
                 .thenComparing(issue -> issue.kind() != HealthIssueKind.BLOCKING_TRANSACTION)
@@ -310,16 +306,26 @@ public final class ConsumerGroupHealthRules {
                 details.put("at", last.disconnectedAt().toString()).put("client", last.clientId()));
     }
 
+    private Stream<BlockingTransaction> blockingTransactions() {
+        return itemsOfGroupDescription(DescribeGroupResponse::getBlockingTransactionsList)
+                .filter(HeldBackFormat::isLasting);
+    }
+
     private HealthIssue stalledIssue() {
         long inFlight = stats.subscribedBacklog().inFlight();
+        boolean heldBack = blockingTransactions().findAny().isPresent();
+        String idleAdvice = heldBack
+                ? "They are waiting for an open Kafka transaction: argosy txn list"
+                : "Check whether their filters match any messages in these topics, and whether a Kafka transaction is open: argosy txn list";
         return lagIssue(
                 HealthIssueKind.STANDS,
                 "Consumers are connected but are not acknowledging messages. They have "
                         + formatCount(inFlight, "message") + " in flight.",
-                inFlight > 0
-                        ? "Check the application logs."
-                        : "Check whether their filters match any messages in these topics.",
-                issueDetails().put("inFlight", inFlight).put("clients", stats.clientCount()));
+                inFlight > 0 ? "Check the application logs." : idleAdvice,
+                issueDetails()
+                        .put("inFlight", inFlight)
+                        .put("clients", stats.clientCount())
+                        .put("heldBack", heldBack));
     }
 
     private HealthIssue shrinkingLagIssue() {
@@ -391,31 +397,16 @@ public final class ConsumerGroupHealthRules {
     private HealthIssue blockingTransactionIssue(BlockingTransaction blocking) {
         KafkaTransaction open = blocking.getTransaction();
         String id = open.getTransactionalId();
-        double seconds = open.getAgeMillis() / 1e3;
-        double timeoutSeconds = open.getTimeoutMillis() / 1e3;
         return issue(
                 HealthIssueKind.BLOCKING_TRANSACTION,
-                (id.isEmpty()
-                                ? "A Kafka transaction whose ID you may not see"
-                                : "The Kafka transaction of " + ControlCharEscaper.escape(id))
-                        + " has been open for " + formatTimeSpan(seconds) + ", and holds back queue "
-                        + blocking.getQueueId()
-                        + " of " + blocking.getTopic() + " at offset " + blocking.getOffset() + ". Its timeout is "
-                        + formatTimeSpan(timeoutSeconds) + ".",
+                HeldBackFormat.describe(blocking),
                 "Wait, or restart its producer. Flink commits only at checkpoints."
                         + (id.isEmpty()
                                 ? ""
                                 : " To discard its records permanently: argosy txn abort --begin-index "
                                         + open.getBeginIndex() + " "
                                         + ControlCharEscaper.escape(quoteTrailingShellArgs(id))),
-                issueDetails()
-                        .put("transactionalId", id)
-                        .put("beginIndex", open.getBeginIndex())
-                        .put("topic", blocking.getTopic())
-                        .put("queueId", blocking.getQueueId())
-                        .put("offset", blocking.getOffset())
-                        .put("seconds", seconds)
-                        .put("timeoutSeconds", timeoutSeconds));
+                HeldBackFormat.FIELDS.json(blocking));
     }
 
     private HealthIssue starvedLevelIssue(StarvedLevel starved) {

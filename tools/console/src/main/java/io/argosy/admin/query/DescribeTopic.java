@@ -5,9 +5,11 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.CompactionOption;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
@@ -33,6 +35,13 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .columnAndJson(
                     "MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), ColumnLayout.PLAIN.withHideOrder(1))
             .columnAndJson("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
+            .columnAndJson(
+                    "STABLE OFFSET",
+                    "stableOffset",
+                    queue -> Optional.of(queue.info)
+                            .filter(QueueInfo::hasStableOffset)
+                            .map(QueueInfo::getStableOffset),
+                    ColumnLayout.SPARSE)
             .columnAndJson("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
             .json("brokerGroup", Queue::brokerGroup)
             .column(
@@ -90,6 +99,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             List<Queue> queues,
             List<StorageUsage> storageUsages,
             List<LogUsage> logUsages,
+            List<BlockingTransaction> blocking,
             Optional<Compaction> compaction)
             implements QueryResult {
 
@@ -117,6 +127,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             compaction.ifPresent(state -> COMPACTION_FIELDS.addTo(json, state));
             json.set("spaceList", USAGE_FIELDS.toJsonArray(storageUsages));
             json.set("logList", LogUsage.FIELDS.toJsonArray(logUsages));
+            json.set("blockingTransactions", HeldBackFormat.FIELDS.toJsonArray(blocking));
             return json.set("queueList", QUEUE_FIELDS.toJsonArray(queues));
         }
     }
@@ -151,6 +162,9 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
                         (queue, group) -> new Queue(queue, group, parts.size() > 1)),
                 spaces,
                 logs,
+                parts.stream()
+                        .flatMap(part -> part.response().getBlockingTransactionsList().stream())
+                        .toList(),
                 parts.stream()
                         .map(part -> part.response())
                         .filter(response -> TopicPlacementPolicy.isCompacted(

@@ -8,14 +8,17 @@ import com.google.protobuf.Timestamp;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.KafkaAttributes;
 import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -25,6 +28,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A message prepared for text and JSON output.
@@ -33,6 +37,7 @@ import java.util.Optional;
  *     message
  * @param dueAt the delivery time of a delayed message that is not due yet
  * @param expiresAt the end of the time to live, which only a search reports
+ * @param heldBackBy the open Kafka transaction that keeps the message from consumers
  */
 public record DisplayMessage(
         String id,
@@ -42,6 +47,7 @@ public record DisplayMessage(
         Optional<Long> offset,
         Optional<Instant> dueAt,
         Optional<Instant> expiresAt,
+        Optional<BlockingTransaction> heldBackBy,
         Instant storedAt,
         Content content) {
 
@@ -62,6 +68,7 @@ public record DisplayMessage(
             Optional<String> traceParent,
             Collection<String> keys,
             Map<String, String> properties,
+            KafkaFields kafka,
             ByteBuffer body,
             Optional<String> bodyText,
             String missingPermissionText) {
@@ -76,6 +83,7 @@ public record DisplayMessage(
                 .json("traceParent", Content::traceParent)
                 .json("keys", Content::keys)
                 .json("properties", Content::properties)
+                .json(Content::kafka, KafkaFields.FIELDS)
                 .json("body", content -> content.bodyText.filter(text -> content.missingPermissionText.isEmpty()))
                 .json("bodyBase64", Content::base64Body)
                 .json("tombstone", content -> Optional.of(true).filter(yes -> content.isTombstone()))
@@ -95,6 +103,11 @@ public record DisplayMessage(
                     traceParent(message),
                     system.getKeysList(),
                     message.getUserPropertiesMap(),
+                    KafkaFields.of(
+                            KafkaAttributes.fieldOf(message),
+                            system.getKeysList(),
+                            message.getUserPropertiesMap(),
+                            system.getBornHost()),
                     body,
                     tryDecodeUtf8(body),
                     bodyProblem);
@@ -120,6 +133,12 @@ public record DisplayMessage(
             } catch (CharacterCodingException e) {
                 return Optional.empty();
             }
+        }
+
+        /** Returns the keys for display, beginning with a Kafka key that is not text. */
+        public List<String> keyLabels() {
+            return Stream.concat(kafka.key().map(KafkaFields::label).stream(), keys.stream())
+                    .toList();
         }
 
         private boolean isTombstone() {
@@ -148,6 +167,7 @@ public record DisplayMessage(
             .json("queueOffset", DisplayMessage::offset)
             .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
             .json("parked", message -> Optional.of(true).filter(yes -> message.isParkedTransaction()))
+            .json("heldBackBy", message -> message.heldBackBy.map(HeldBackFormat.FIELDS::json))
             .json("due", DisplayMessage::dueAt)
             .json("expiresAt", DisplayMessage::expiresAt)
             .columnAndJson("STORED", "storedAt", DisplayMessage::storedAt)
@@ -156,7 +176,8 @@ public record DisplayMessage(
             .column(
                     "QUEUE/OFFSET",
                     message -> message.offset
-                            .map(offset -> message.queueId + "/" + offset)
+                            .map(offset -> message.queueId + "/" + offset
+                                    + (message.heldBackBy.isPresent() ? " (held back)" : ""))
                             .orElseGet(message::location),
                     ColumnLayout.PLAIN.withHideOrder(2))
             .column(
@@ -176,18 +197,22 @@ public record DisplayMessage(
                 Optional.of(found.getExpiresMillis())
                         .filter(millis -> millis != 0)
                         .map(Instant::ofEpochMilli),
+                found.hasHeldBackBy() ? Optional.of(found.getHeldBackBy()) : Optional.empty(),
                 Instant.ofEpochMilli(found.getStoredMillis()),
                 Content.of(message, found.getLacks()));
     }
 
     public static DisplayMessage of(ReceivedMessage message) {
         ByteBuffer body = message.decompressedBody();
+        List<String> keys = message.keys();
+        Map<String, String> properties = message.properties();
         return new DisplayMessage(
                 message.messageId(),
                 message.topic(),
                 message.queue().group(),
                 message.queue().queueId(),
                 Optional.of(message.queueOffset()),
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 message.storedAt(),
@@ -199,8 +224,9 @@ public record DisplayMessage(
                         message.messageGroup(),
                         message.priority().stream().boxed().findFirst(),
                         Optional.empty(),
-                        message.keys(),
-                        message.properties(),
+                        keys,
+                        properties,
+                        KafkaFields.of(message.kafkaAttributes(), keys, properties, message.bornHost()),
                         body,
                         Content.tryDecodeUtf8(body),
                         ""));
@@ -247,7 +273,7 @@ public record DisplayMessage(
     }
 
     public String keys() {
-        return String.join(", ", content.keys);
+        return String.join(", ", content.keyLabels());
     }
 
     public String property(String name) {
@@ -266,7 +292,7 @@ public record DisplayMessage(
         }
         if (content.isTombstone()) {
             Optional<String> key =
-                    content.messageGroup.or(() -> content.keys.stream().findFirst());
+                    content.messageGroup.or(() -> content.keyLabels().stream().findFirst());
             return "(tombstone" + key.map(text -> " of key " + text).orElse("") + ")";
         }
         return content.bodyText.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");

@@ -5,6 +5,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.HeldBackFormat;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.DisplayMessage.Content;
 import io.argosy.proto.v1.DescribeGroupRequest;
@@ -57,6 +58,9 @@ public record ExplainMessage(String id, String topic, String group)
             }
             if (history.getExpiresMillis() != 0) {
                 body.put("expiresAt", MessageTraceFormat.formatTime(history.getExpiresMillis()));
+            }
+            if (history.hasHeldBackBy()) {
+                body.set("heldBackBy", HeldBackFormat.FIELDS.json(history.getHeldBackBy()));
             }
             Content.FIELDS.addTo(body, Content.of(message, history.getLacks()));
             body.set("events", MessageTraceFormat.EVENT_FIELDS.toJsonArray(history.getEventsList()));

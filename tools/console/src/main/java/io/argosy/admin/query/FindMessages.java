@@ -1,6 +1,7 @@
 package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
@@ -50,6 +51,12 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
         public ObjectNode json() {
             return toListResult().json();
         }
+    }
+
+    /** Makes a request search for a key that need not be text. */
+    public static FindMessagesRequest.Builder withBase64Key(FindMessagesRequest.Builder request, String base64) {
+        ByteString key = KafkaFields.decodeBase64(base64, "the key");
+        return request.setKey(KafkaFields.label(key)).setBinaryKey(key);
     }
 
     /**

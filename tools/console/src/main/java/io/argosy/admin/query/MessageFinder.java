@@ -5,6 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
 import io.argosy.proto.v1.FoundMessage;
@@ -25,8 +26,10 @@ public final class MessageFinder {
      *
      * @param complete whether the search finished before the timeout
      * @param readBytes the number of log bytes scanned
+     * @param blocking some of the searched queues that an open Kafka transaction holds back
      */
-    public record Result(List<DisplayMessage> messages, boolean complete, long readBytes) {
+    public record Result(
+            List<DisplayMessage> messages, boolean complete, long readBytes, List<BlockingTransaction> blocking) {
 
         public Result {
             messages = List.copyOf(messages);
@@ -85,18 +88,20 @@ public final class MessageFinder {
     public Result find(List<Group> groups, FindMessagesRequest request, int limit) {
         long endNanos = System.nanoTime() + admin.timeout().toNanos();
         List<DisplayMessage> messages = new ArrayList<>();
+        List<BlockingTransaction> blocking = new ArrayList<>();
         boolean complete = true;
         long readBytes = 0;
 
         for (GroupResult<Result> part :
                 fanOut.queryWithLeaderCheck(admin, groups, group -> find(group, request, limit, endNanos))) {
             messages.addAll(part.response().messages);
+            blocking.addAll(part.response().blocking);
             complete &= part.response().complete;
             readBytes += part.response().readBytes;
         }
         Comparator<DisplayMessage> byTime = Comparator.comparing(DisplayMessage::storedAt);
         messages.sort(request.getNewestFirst() ? byTime.reversed() : byTime);
-        return new Result(messages.subList(0, Math.min(limit, messages.size())), complete, readBytes);
+        return new Result(messages.subList(0, Math.min(limit, messages.size())), complete, readBytes, blocking);
     }
 
     private static boolean searchesAllTopics(FindMessagesRequest request) {
@@ -135,12 +140,19 @@ public final class MessageFinder {
         long readBytes = 0;
 
         String next = "";
+        List<BlockingTransaction> blocking;
         do {
             FindMessagesRequest page = request.toBuilder()
                     .setNext(next)
+                    .setWithHeldBack(true)
                     .setLimit(searchesAllTopics(request) ? Math.max(limit, PAGE_SIZE_MIN) : limit - messages.size())
                     .build();
             FindMessagesResponse response = fetchPage(group, page);
+            if (request.hasBinaryKey() && !response.getUsedBinaryKey()) {
+                throw CommandFailure.failed("broker group " + group.name()
+                        + " runs an older version that cannot search for a binary key: upgrade it");
+            }
+            blocking = response.getBlockingTransactionsList();
             for (FoundMessage found : response.getMessagesList()) {
                 messages.add(DisplayMessage.of(found, group.name()));
             }
@@ -151,6 +163,6 @@ public final class MessageFinder {
 
             next = response.getNext();
         } while (!next.isEmpty() && messages.size() < limit && System.nanoTime() - endNanos < 0);
-        return new Result(messages, next.isEmpty() || messages.size() >= limit, readBytes);
+        return new Result(messages, next.isEmpty() || messages.size() >= limit, readBytes, blocking);
     }
 }

@@ -69,6 +69,9 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
         if (!message.isInQueue()) {
             return message.location();
         }
+        if (message.heldBackBy().isPresent()) {
+            return "held back by an open Kafka transaction";
+        }
         if (message.isDeadLetter()) {
             return "a dead letter" + MessageTraceFormat.failureSuffix(message.failureText());
         }

@@ -1,7 +1,7 @@
 // The route table and the parts that all pages share: header, sections, warning banners, and loading and error states.
 
 import { get } from './api.js';
-import { L, b, clock, command, h, one, quoted, say, shape } from './components.js';
+import { L, b, clock, command, duration, h, one, quoted, say, shape } from './components.js';
 import { link, updateNavigation } from './navigation.js';
 
 /** Maps a page name to the function that renders it. Each module with pages adds its routes when it is imported. */
@@ -13,6 +13,11 @@ export const pageHeader = ({ up, title, sentence, more, cli, acts }) => h('heade
   h('div.under', {}, cli && command(...cli), acts && h('div.acts', {}, acts)));
 
 export const section = (title, wide, ...inside) => h('section.w' + wide, {}, title && h('h2', {}, title), inside);
+
+/** Names the open Kafka transactions that keep messages from consumers. */
+export const heldBackSection = (list, note) => list?.length > 0 && section(L('Held back by a Kafka transaction', '被 Kafka 事务阻挡'), 12, list.map(t => h('p', {},
+  say('Queue {q} of {t} is held back at offset {o} by {id}, which has been open for {age}.', '{t} 的队列 {q} 在位点 {o} 被 {id} 阻挡，该事务已进行 {age}。', { q: String(t.queueId), t: t.topic, o: String(t.offset), age: duration(t.seconds),
+    id: t.transactionalId ? h('a', { href: link('transactions') }, h('bdi', {}, t.transactionalId)) : L('a transaction whose ID you may not see', '您无权查看其 ID 的事务') }))), note && h('p.small', {}, note));
 
 export const figures = list => h('dl.figures.w12', {}, list.filter(Boolean).map(([term, value, under, drawn]) =>
   h('div', {}, h('dt', {}, term), h('dd', {}, h('b', {}, value), under && h('small', {}, under)), drawn && h('dd.drawn', {}, drawn))));

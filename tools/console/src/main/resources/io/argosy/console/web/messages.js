@@ -4,7 +4,7 @@ import { chart } from './charts.js';
 import { L, b, breakable, clock, h, localizeTimes, n, name, now, one, option, parseLocalTime, positional, quoted, s, say, state, table } from './components.js';
 import { actionButton } from './dialog.js';
 import { formatJson } from './json.js';
-import { emptyPage, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
+import { emptyPage, heldBackSection, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link, messageLink } from './navigation.js';
 import { failure, produce, reasonText, redriveOne } from './pages.js';
 
@@ -17,10 +17,16 @@ function search(query) {
   return new URLSearchParams(live ? { ...rest, from: `${LIVE_MINUTES}m` } : { ...(until && { to: until }), ...rest });
 }
 
+const base64Label = base64 => `base64:${base64}`;
+const searchedKey = query => (query.get('keyBase64') ? base64Label(query.get('keyBase64')) : query.get('key') || '');
+const keysOf = m => (m.keyBase64 === undefined ? m.keys : [base64Label(m.keyBase64), ...m.keys]);
+const headerText = x => `${x.name ?? base64Label(x.nameBase64)} = ${x.value === null ? '(null)' : x.value ?? base64Label(x.valueBase64)}`;
+const heldBackQueues = a => heldBackSection(a.blockingTransactions, L('Held-back records that were sent in a transaction are not shown yet.', '被阻挡的记录中，在事务内发送的暂不显示。'));
+
 const cliArgs = shown => {
   const query = search(shown);
-  const topic = query.get('topic') || '', key = query.get('key') || '', from = query.get('from') || '', where = query.get('where') || '', to = query.get('to') || '';
-  return ['argosy', 'message', key ? 'query' : 'list', ...(key ? option('--key', key) : []), ...(from ? option('--from', from) : []), ...(to ? option('--to', to) : []), ...(where && !key ? option('--where', where) : []), ...(topic ? positional(topic) : [])];
+  const topic = query.get('topic') || '', key = searchedKey(query), from = query.get('from') || '', where = query.get('where') || '', to = query.get('to') || '';
+  return ['argosy', 'message', key ? 'query' : 'list', ...(query.get('keyBase64') ? option('--key-base64', query.get('keyBase64')) : key ? option('--key', key) : []), ...(from ? option('--from', from) : []), ...(to ? option('--to', to) : []), ...(where && !key ? option('--where', where) : []), ...(topic ? positional(topic) : [])];
 };
 
 function searchForm(query, topic) {
@@ -32,22 +38,22 @@ function searchForm(query, topic) {
   } },
     field('topic', L('Topic', '主题'), topic, L('optional with a key', '按键查找时可留空')), field('key', L('Message key', '消息键'), query.get('key') || ''), field('from', L('From time', '开始时间'), query.get('from') || '', '1h'),
     field('until', L('To time', '结束时间'), query.get('until') || '', '14:20'),
-    field('where', L('SQL filter on properties', '属性的 SQL 过滤条件'), query.get('where') || '', "region = 'eu'"), field('id', L('Or message ID', '或消息 ID'), ''), h('button', {}, L('Search', '查找')));
+    field('where', L('SQL filter on properties', '属性的 SQL 过滤条件'), query.get('where') || '', "region = 'eu'"), field('keyBase64', L('Or key in Base64', '或 Base64 编码的键'), query.get('keyBase64') || ''), field('id', L('Or message ID', '或消息 ID'), ''), h('button', {}, L('Search', '查找')));
 }
 
 const position = m => (m.due ? L(`scheduled for ${clock(Date.parse(m.due), true)}`, `${clock(Date.parse(m.due), true)} 投递`) : m.parked ? L('transaction parked', '事务待决定') : m.waits ? L('open transaction', '事务未结束') : `${m.queueId}/${m.queueOffset}`);
 
-/** Shows a message's priority and expiry below its name. */
+/** Shows a message's priority, its expiry and whether it is held back below its name. */
 function deliveryNote(m) {
   const deadline = Date.parse(m.expiresAt);
-  const notes = [m.priority !== undefined && L(`priority ${m.priority}`, `优先级 ${m.priority}`),
+  const notes = [m.heldBackBy && L('held back by a transaction', '被事务阻挡'), m.priority !== undefined && L(`priority ${m.priority}`, `优先级 ${m.priority}`),
     m.expiresAt && (deadline <= now ? L('expired', '已过期') : L(`expires ${clock(deadline, true)}`, `${clock(deadline, true)} 过期`))].filter(Boolean);
   return notes.length > 0 && h('small.below', {}, notes.join(' · '));
 }
 
 const hidden = m => L(`not shown: requires permission to ${m.lacks}`, `未显示：缺少权限 ${m.lacks}`);
 
-const body = m => (m.lacks ? hidden(m) : m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300));
+const body = m => (m.lacks ? hidden(m) : m.tombstone ? L('(tombstone)', '（墓碑）') : m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300));
 
 /** Stores the displayed topic in the URL, because the default (the busiest topic) may change. */
 function pinTopic(effectiveQuery) {
@@ -66,7 +72,7 @@ const pager = (a, query) => !query.get('live') && (a.older || query.get('to')) &
 const partialSearchNote = () => L('The search did not cover the whole log. Narrow the time range.', '尚未查找全部日志：请指定时间以缩小范围。');
 
 routes.messages = (resource, query) => (resource ? historyPage(resource, query.get('topic')) : page('messages', search(query), L('Messages', '消息'), cliArgs(query), a => {
-  const topic = a.topic, key = query.get('key'), live = query.get('live'), list = a.messages || [];
+  const topic = a.topic, key = searchedKey(query), live = query.get('live'), list = a.messages || [];
   if (a.foundAsId) return [pageHeader({ title: L('Messages', '消息'), cli: explainArgs(key, topic), sentence: say('A message has the ID {id}.', '有一条消息的 ID 是 {id}。', { id: h('a', { href: link('messages', key, topic ? { topic } : {}) }, h('bdi', {}, key)) }) }), searchForm(query, topic)];
   if (!topic && key) return keySearchPage(a, query);
   if (!topic) return [pageHeader({ title: L('Messages', '消息'), sentence: noTopics(a) })];
@@ -81,8 +87,9 @@ routes.messages = (resource, query) => (resource ? historyPage(resource, query.g
       more: live ? liveNote() : a.whole ? key && h('a', { href: changed(effectiveQuery, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : partialSearchNote(),
     }),
     searchForm(effectiveQuery, topic),
+    heldBackQueues(a),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key or ID', zh: '键或 ID', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
-      list.map(m => [[name(m.keys[0] || m.messageId, messageLink(m)), deliveryNote(m)], clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
+      list.map(m => [[name(keysOf(m)[0] || m.messageId, messageLink(m)), deliveryNote(m)], clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
     pager(a, effectiveQuery),
   ];
 }, null, a => searchForm(query, a.topic)));
@@ -111,7 +118,7 @@ function messageStatus(a, m) {
 }
 
 function keySearchPage(a, query) {
-  const list = a.messages, key = query.get('key'), k = b(h('bdi', {}, key)), topics = new Set(list.map(m => m.topic)).size;
+  const list = a.messages, key = searchedKey(query), k = b(h('bdi', {}, key)), topics = new Set(list.map(m => m.topic)).size;
   const dead = list.filter(m => isDeadLetter(m) || m.outcomes?.some(o => o.state === 'DEAD_LETTER')).length, parked = list.filter(m => m.parked).length;
   const where = L(a.user ? 'that you can read' : 'in the cluster', a.user ? '您可以读取的' : '集群的');
   return [
@@ -125,6 +132,7 @@ function keySearchPage(a, query) {
       more: a.whole ? L(`All topics ${where} were searched for an exact match.`, `已按完整的键查找${where}所有主题。`) : partialSearchNote(),
     }),
     searchForm(query, ''),
+    heldBackQueues(a),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Status by consumer group', zh: '各消费组的状态', long: true }],
       list.map(m => [[name(key, messageLink(m)), deliveryNote(m)], name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '', messageStatus(a, m)]), L('Messages', '消息'))),
     pager(a, query),
@@ -185,7 +193,7 @@ const eventText = e => (e.failure ? e.text.replace(` (${e.failure})`, '') : e.te
 const newFailure = (e, events) => events.slice(0, events.indexOf(e)).findLast(x => x.group === e.group && x.failure)?.failure !== e.failure && failure(e.failure);
 
 function fullBody(m) {
-  const text = m.lacks ? hidden(m) : m.body ?? L('The body is not UTF-8 text.', '内容不是文本。'), formatted = formatJson(text);
+  const text = m.lacks || m.tombstone ? body(m) : m.body ?? L('The body is not UTF-8 text.', '内容不是文本。'), formatted = formatJson(text);
   return [h('pre.message', { dir: 'auto' }, formatted ?? text),
     formatted !== null && formatted !== text && h('details.raw', {}, h('summary', {}, L('Raw body', '原始内容')), h('pre.message', { dir: 'auto' }, text))];
 }
@@ -196,17 +204,18 @@ const historyPage = (id, topic) => page('messages/' + encodeURIComponent(id), to
   const m = a.life, events = m.events, groups = m.outcomes;
   const from = Date.parse(events[0]?.at ?? m.bornAt), to = Math.max(...events.map(e => Date.parse(e.at)), from + 1);
   const open = groups.filter(g => ['UNREAD', 'IN_WORK', 'COMES_AGAIN'].includes(g.state)), dead = new Set(groups.filter(g => g.state === 'DEAD_LETTER').map(g => g.name));
-  const pairs = [[L('Topic', '主题'), h('a', { href: link('topics', events[0]?.topic || '') }, events[0]?.topic)], m.keys.length > 0 && [L('Keys', '键'), m.keys.join(', ')], m.tag && [L('Tag', '标签'), m.tag], m.messageGroup && [L('Message group', '消息组'), m.messageGroup],
+  const pairs = [[L('Topic', '主题'), h('a', { href: link('topics', events[0]?.topic || '') }, events[0]?.topic)], keysOf(m).length > 0 && [L('Keys', '键'), keysOf(m).join(', ')], m.tag && [L('Tag', '标签'), m.tag], m.messageGroup && [L('Message group', '消息组'), m.messageGroup],
     m.priority !== undefined && [L('Priority', '优先级'), String(m.priority)], m.expiresAt && [L('Expires', '过期时间'), clock(Date.parse(m.expiresAt), true)],
-    [L('Sent', '发送'), `${clock(Date.parse(m.bornAt), true)}, ${m.bornHost}`], m.traceParent && [L('Trace', '链路'), h('code', {}, m.traceParent)], ...Object.entries(m.properties), ['ID', h('code', {}, m.messageId)]].filter(Boolean);
+    [L('Sent', '发送'), `${clock(Date.parse(m.bornAt), true)}, ${m.bornHost}`], m.traceParent && [L('Trace', '链路'), h('code', {}, m.traceParent)], ...Object.entries(m.properties), ...(m.kafkaHeaders ?? []).map(x => [L('Kafka header', 'Kafka 消息头'), headerText(x)]), ['ID', h('code', {}, m.messageId)]].filter(Boolean);
   return [
     pageHeader({
-      up: ['messages', L('Messages', '消息')], title: m.keys[0] || m.messageId, cli: explainArgs(id, topic),
+      up: ['messages', L('Messages', '消息')], title: keysOf(m)[0] || m.messageId, cli: explainArgs(id, topic),
       sentence: m.parked ? L('The transaction of this message is parked and needs your decision.', '它的事务没有结束，等待你来决定。') : dead.size ? say('Moved to the dead-letter queue of {g}.', '已移入 {g} 的死信队列。', { g: b([...dead].join(', ')) })
         : open.length ? say('{n} consumer {groups} {have} not acknowledged this message yet.', '有 {n} 个消费组尚未完成。', { n: b(n(open.length)), groups: one(open.length, 'group', 'groups'), have: one(open.length, 'has', 'have') })
           : groups.length ? none(a, 'All consumer groups have finished with this message.', '所有消费组都已处理。', 'All consumer groups visible to you have finished with this message.', '您可以查看的消费组都已处理。') : (unqueuedTexts[events.at(-1)?.what] || noSubscriber)(a),
       more: m.parked ? resolveLink() : !m.whole && L('The search did not cover the whole log, so events may be missing.', '未能查找全部日志，可能缺少部分步骤。'),
     }),
+    heldBackSection(m.heldBackBy && [m.heldBackBy]),
     section(L('Delivery history', '投递历史'), 7, h('ol.steps', {}, events.map(e => h('li', {}, h('time', {}, clock(Date.parse(e.at), true)), h('span', {}, breakable(L(localizeTimes(eventText(e), e.until, e.majorityBy), chinese[e.what]?.(e) || eventText(e))), newFailure(e, events)))))),
     section(L('Message', '消息内容'), 5, fullBody(m), h('dl.pairs', {}, pairs.map(([key, value]) => [h('dt', {}, key), h('dd', {}, value)]))),
     groups.length > 0 && section(L('Status by consumer group', '各消费组的状态'), 12, h('ul.lives', {}, groups.map(g => h('li', {}, h('div.who', {}, name(g.name, link('groups', g.name))), h('div.what', {}, h('div.became', {}, outcome(g), g.topic !== events[0]?.topic && name(g.topic),

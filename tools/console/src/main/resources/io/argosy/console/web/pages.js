@@ -4,7 +4,7 @@ import { get } from './api.js';
 import { bar, byHour, histogram, lagChart, sparklines } from './charts.js';
 import { L, b, big, breakable, clock, command, duration, exactDuration, gigabytes, h, n, name, noValue, now, one, option, positional, quoted, rate, say, shape, state, table } from './components.js';
 import { actionButton } from './dialog.js';
-import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
+import { figures, heldBackSection, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link, messageLink, originQuery } from './navigation.js';
 import { logSection, spaceCells, spaceColumns, spaceFigures } from './space.js';
 import { issueLink, issueShape, issueTexts, issueTitle, noLagHeadline, unknownLagHeadline } from './troubles.js';
@@ -174,6 +174,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       t.pinned && [L('Pinned to', '固定于'), t.brokerGroup, L('used by Kafka clients', '有 Kafka 客户端使用')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
+    heldBackSection(t.blockingTransactions),
     spaceFigures(t),
     section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), t.retentionMillis > 0 && t.cleanupPolicy !== 'compact' && L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`Showing ${a.readers.length} of ${n(a.readerCount)} consumer groups, sorted by severity.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
@@ -423,7 +424,7 @@ routes.transactions = () => page('transactions', null, L('Transactions', '事务
   });
   return [
     pageHeader({ title: L('Transactions', '事务'), cli: ['argosy', 'txn', 'list'],
-      sentence: parked ? say('{n} parked {t} your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction needs', 'transactions need') }) : kafka.some(t => t.ageMillis > 600000) ? L('A Kafka transaction has been open for over 10 minutes, and delays the consumers of its queues.', '有 Kafka 事务已进行超过 10 分钟，推迟了其队列的消费者。') : all.length ? say('{n} {t} open. No action is needed.', '有 {n} 个事务进行中，会自行结束。', { n: count(all.length), t: one(all.length, 'transaction is', 'transactions are') }) : none(a, 'There are no open transactions.', '没有进行中的事务。', 'There are no open transactions that you have permission to view.', '没有您可以查看的进行中事务。'),
+      sentence: parked ? say('{n} parked {t} your decision.', '有 {n} 个事务等待你来决定。', { n: count(parked), t: one(parked, 'transaction needs', 'transactions need') }) : kafka.some(t => t.ageMillis > 600000) ? L('A Kafka transaction has been open for over 10 minutes, and delays the consumers of its queues.', '有 Kafka 事务已进行超过 10 分钟，推迟了其队列的消费者。') : kafka.some(t => t.ageMillis >= 5000) ? L('An open Kafka transaction holds back the later messages of its queues until it ends or times out.', '未结束的 Kafka 事务会阻挡其队列中的后续消息，直到它结束或超时。') : all.length ? say('{n} {t} open. No action is needed.', '有 {n} 个事务进行中，会自行结束。', { n: count(all.length), t: one(all.length, 'transaction is', 'transactions are') }) : none(a, 'There are no open transactions.', '没有进行中的事务。', 'There are no open transactions that you have permission to view.', '没有您可以查看的进行中事务。'),
       more: parked > 0 && L('No producer reported an outcome in the transaction status checks.', '没有生产者能说明它们的结果。') }),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Message', zh: '消息', wide: true }, { en: 'State', zh: '状态' }, { en: 'Topic', zh: '主题' }, { en: 'Age', zh: '已有', num: true }, { en: 'Status checks', zh: '回查次数', num: true, less: true }, { en: '', zh: '', acts: true }],
       list.map(t => [keyLink(t), t.state === 'parked' ? state('late', L('parked', '等待处理')) : state('well', L('open', '进行中')), h('a', { href: link('topics', t.topic) }, t.topic), duration(t.ageMillis / 1000), n(t.checks),

@@ -239,6 +239,19 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
+    void groupThatWaitsForATransactionIsNotToldToCheckItsFilters() {
+        var blocked = DescribeGroupResponse.newBuilder();
+        blocked.addBlockingTransactionsBuilder().getTransactionBuilder().setAgeMillis(60_000);
+
+        var measurements = withRates(0, 3).withDetails(List.of(), blocked.build());
+
+        assertThat(issueKinds(measurements)).containsExactly("BLOCKING_TRANSACTION", "STANDS");
+        assertThat(explain(measurements).get(1).suggestedFix())
+                .contains("Kafka transaction")
+                .doesNotContain("filters");
+    }
+
+    @Test
     void groupWithoutAcksInAShortSampleIsReportedAsLaggingNotStalled() {
         assertThat(issueKinds(singleSample().withRates(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
                 .containsExactly("LATE");

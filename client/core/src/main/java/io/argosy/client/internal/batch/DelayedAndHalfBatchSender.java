@@ -72,7 +72,10 @@ public final class DelayedAndHalfBatchSender {
             Message message, boolean half, int messageBytes, @Nullable SendListener listener, int heldBytes) {
         boolean timed =
                 message.deliverAt().isPresent() || message.deliverAfter().isPresent();
-        if (half == timed || message.messageGroup().isPresent() || message.id().isPresent()) {
+        if (half == timed
+                || message.messageGroup().isPresent()
+                || message.id().isPresent()
+                || message.kafkaAttributes().isPresent()) {
             return false;
         }
         Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF_MESSAGE_DUE_TIME) : dueMillis(message);

@@ -101,6 +101,7 @@ final class OrderedMessage extends PendingSend {
                     || originalMessage.deliverAfter().isPresent();
             if (waits
                     || id.chosen() != null
+                    || originalMessage.kafkaAttributes().isPresent()
                     || (messageGroupHash == 0 && originalMessage.priority().isEmpty())) {
                 encodedMessage();
             }

@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends messages that have a message group, a priority or a chosen ID, and the delayed and transactional messages that
+ * Sends messages that have a message group, a priority, a chosen ID or Kafka attributes, and the delayed and transactional messages that
  * cannot be batched.
  *
  * <p>Each topic has a few lanes per broker group. A lane is a FIFO list of messages with one request in flight at a
@@ -111,6 +111,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         return message.messageGroup().isPresent()
                 || message.priority().isPresent()
                 || message.id().isPresent()
+                || message.kafkaAttributes().isPresent()
                 || message.deliverAt().isPresent()
                 || message.deliverAfter().isPresent();
     }

@@ -170,7 +170,7 @@ final class TopicLaneSelector {
 
     /**
      * Chooses the send pipeline (lane) for a message. Called with the lock held. All messages of a message group
-     * (ordering key) use the same lane. So do all messages of one priority, and those with chosen IDs for one queue.
+     * (ordering key) use the same lane. So do all messages of one priority, and those with chosen IDs or Kafka attributes for one queue.
      * Other messages use the least loaded lane.
      *
      * <p>The same hash selects a key's lane and its queue. The messages for one queue therefore mostly share a lane,
@@ -192,7 +192,7 @@ final class TopicLaneSelector {
             // The lowest priorities have their own lanes, so that their backlog does not delay urgent messages.
             return all.get(Math.min(priority.getAsInt(), LANES_PER_BROKER_GROUP - 1));
         }
-        if (send.hasChosenId()) {
+        if (send.hasChosenId() || send.originalMessage.kafkaAttributes().isPresent()) {
             return all.get(queue.queueId() % LANES_PER_BROKER_GROUP);
         }
         OrderedLane best = all.get(0);

@@ -17,6 +17,7 @@ import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.wire.protocol.CommittedEndPolicy;
 import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.time.Instant;
@@ -90,15 +91,22 @@ public final class OffsetClient {
 
     /** Looks up the offset that {@code policy} selects. Only the TIMESTAMP policy uses {@code time}. */
     public CompletableFuture<Long> queryOffset(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
-        var request =
-                QueryOffsetRequest.newBuilder().setMessageQueue(toProto(queue)).setQueryOffsetPolicy(policy);
+        var request = QueryOffsetRequest.newBuilder().setQueryOffsetPolicy(policy);
         if (policy == QueryOffsetPolicy.TIMESTAMP) {
             request.setTimestamp(ProtoTimes.toProto(time));
         }
+        return queryOffset(queue, request);
+    }
+
+    public CompletableFuture<Long> committedEndOffset(QueueRef queue) {
+        return queryOffset(queue, QueryOffsetRequest.newBuilder().setQueryOffsetPolicyValue(CommittedEndPolicy.NUMBER));
+    }
+
+    private CompletableFuture<Long> queryOffset(QueueRef queue, QueryOffsetRequest.Builder request) {
         return link.request(
                         new RequestTarget.Group(queue.group()),
                         MessagingServiceGrpc.getQueryOffsetMethod(),
-                        request.build(),
+                        request.setMessageQueue(toProto(queue)).build(),
                         signer,
                         "looking up an offset of " + queue,
                         defaultTimeout(),

@@ -8,7 +8,9 @@ import io.argosy.client.internal.RouteQueue;
 import io.argosy.proto.v2.Encoding;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.KafkaAttributes;
 import io.argosy.wire.protocol.ProtoTimes;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -51,6 +53,9 @@ public final class GrpcMessageEncoder {
         if (!message.properties().isEmpty()) {
             whole.putAllUserProperties(message.properties());
         }
+        message.kafkaAttributes()
+                .filter(ByteBuffer::hasRemaining)
+                .ifPresent(encoded -> KafkaAttributes.setField(whole, encoded));
         return whole.build();
     }
 }

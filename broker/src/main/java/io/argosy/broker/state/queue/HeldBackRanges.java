@@ -1,0 +1,31 @@
+package io.argosy.broker.state.queue;
+
+/** Examines the part of a queue that an open Kafka transaction keeps from consumers, for searches and exports. Thread-safe. */
+public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
+    private static final int EXAMINED_RANGES_MAX = 8192;
+
+    /**
+     * Returns whether a search may show a range. The outcome of a transaction is certain only below the stable offset, so that is read
+     * first.
+     */
+    public boolean isSearchable(ConsecutiveMessageRange range) {
+        return range.transaction() == ConsecutiveMessageRange.NO_TRANSACTION
+                || (range.endOffset() <= index.stableOffset(topicId, queueId)
+                        && !index.isAborted(topicId, queueId, range));
+    }
+
+    /** Returns the end of the last committed range that is held back, or else the stable offset. Unexamined ranges count as committed. */
+    public long committedEndOffset() {
+        long[] end = {index.stableOffset(topicId, queueId)};
+        long max = index.maxOffset(topicId, queueId);
+        int[] rangesLeft = {EXAMINED_RANGES_MAX};
+        var aborts = new AbortLookup(index, topicId, queueId);
+        index.visitRanges(topicId, queueId, end[0], max, range -> {
+            if (!index.transactions().contains(range.transaction(), topicId, queueId) && !aborts.isAborted(range)) {
+                end[0] = range.endOffset();
+            }
+            return --rangesLeft[0] > 0;
+        });
+        return rangesLeft[0] > 0 ? end[0] : max;
+    }
+}
