@@ -110,7 +110,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(policy);
         }
-        var losses = new UnackedTrimLossFinder(state.consumerGroups()).findLossesBelow(offsets);
+        var losses =
+                new UnackedTrimLossFinder(state.consumerGroups()).findLossesBelow(offsets, queues::storedStartOffset);
         return steps.<Void>await(done -> dependencies
                         .preTrimHook()
                         .beforeTrim(losses, gate::isTooFullForDeadLettering, () -> done.complete(null)))

@@ -15,10 +15,12 @@ public record UnackedTrimLossFinder(ConsumerGroupViews groups) {
 
     private record Queue(int topicId, int queueId) {}
 
-    Map<GroupQueueKey, Long> findLossesBelow(List<DeleteBefore.StartOffset> offsets) {
+    /** @param current applies to the other queues, in which an earlier deletion may have left leases */
+    Map<GroupQueueKey, Long> findLossesBelow(List<DeleteBefore.StartOffset> offsets, FirstRetainedOffset current) {
         Map<Queue, Long> starts = new HashMap<>();
         offsets.forEach(start -> starts.put(new Queue(start.topicId(), start.queueId()), start.offset()));
-        return findLossesBelow((topicId, queueId) -> starts.getOrDefault(new Queue(topicId, queueId), 0L));
+        return findLossesBelow((topicId, queueId) ->
+                starts.getOrDefault(new Queue(topicId, queueId), current.offsetOf(topicId, queueId)));
     }
 
     /** Gives the first offset of a queue that survives a deletion. */
