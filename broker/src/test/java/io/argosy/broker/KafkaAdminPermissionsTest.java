@@ -31,7 +31,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests who may administer what through the Kafka protocol. */
-@LongRun
 final class KafkaAdminPermissionsTest {
     private static final String SECRET = "a-secret-of-all-users";
 
@@ -103,6 +102,7 @@ final class KafkaAdminPermissionsTest {
     }
 
     @Test
+    @LongRun
     void creationNeedsAUserWithoutAutoCreation() throws Exception {
         try (var server = new FileConfiguredBroker(directory, "topic.autoCreate: false");
                 var kafka = KafkaAdminClient.connect(server.broker)) {
@@ -129,6 +129,7 @@ final class KafkaAdminPermissionsTest {
     }
 
     @Test
+    @LongRun
     void logModeListsThePermissionsThatDescriptionsWillNeed() throws Exception {
         try (var server = new FileConfiguredBroker(directory)) {
             setUsers(server, AccessMode.ACCESS_MODE_LOG);
@@ -149,6 +150,7 @@ final class KafkaAdminPermissionsTest {
     }
 
     @Test
+    @LongRun
     void logModeListsThePermissionsThatTopicRequestsWillNeed() throws Exception {
         try (var server = new FileConfiguredBroker(directory)) {
             setUsers(server, AccessMode.ACCESS_MODE_LOG);

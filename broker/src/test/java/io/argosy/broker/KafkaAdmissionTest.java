@@ -60,7 +60,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares whom the client port admits through Kafka, gRPC and remoting, and logs in with Kafka's Java client. */
-@LongRun
 final class KafkaAdmissionTest {
     private static final String SECRET = "a-secret-of-all-users";
     private static final String TOPIC = ClientRequests.TOPIC.getName();
@@ -125,11 +124,27 @@ final class KafkaAdmissionTest {
         "client.openTo: users, false, false",
         "client.tls: required, true, false"
     })
+    @LongRun
     void kafkaAdmitsNobodyWhomTheOtherProtocolsReject(String setting, boolean anonymous, boolean plaintext)
             throws Exception {
+        assertAdmissions(
+                setting,
+                anonymous,
+                plaintext,
+                AccessMode.ACCESS_MODE_OFF,
+                AccessMode.ACCESS_MODE_LOG,
+                AccessMode.ACCESS_MODE_ON);
+    }
+
+    @Test
+    void everyProtocolAdmitsOnlyUsersWhileAccessControlIsOn() throws Exception {
+        assertAdmissions("client.openTo: everybody", true, true, AccessMode.ACCESS_MODE_ON);
+    }
+
+    private void assertAdmissions(String setting, boolean anonymous, boolean plaintext, AccessMode... modes)
+            throws Exception {
         try (var server = start(setting)) {
-            for (var mode :
-                    List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_ON)) {
+            for (var mode : modes) {
                 settings.setAccess(mode);
                 applySettings(server);
                 boolean needsUser = !anonymous || mode == AccessMode.ACCESS_MODE_ON;
@@ -152,6 +167,7 @@ final class KafkaAdmissionTest {
     }
 
     @Test
+    @LongRun
     void revokingACertificateClosesItsConnection() throws Exception {
         try (var server = start("");
                 var client = new KafkaTestClient(connect(server, Client.CERTIFICATE))) {
@@ -163,6 +179,7 @@ final class KafkaAdmissionTest {
     }
 
     @Test
+    @LongRun
     void addressLimitAppliesToUsers() throws Exception {
         try (var server = start("client.connectionsPerAddress: 1");
                 var first = new KafkaTestClient(connect(server, Client.PLAINTEXT))) {
@@ -175,6 +192,7 @@ final class KafkaAdmissionTest {
     }
 
     @Test
+    @LongRun
     void javaProducerLogsInWithEveryMechanismAndFailsAtOnceWithAWrongSecret() throws Exception {
         try (var server = start("client.tls: required")) {
             for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")) {

@@ -108,10 +108,9 @@ final class LogWriteQuotaTest {
 
     /**
      * A request may write something once, such as a pin or the audit event of a denial, and the broker writes entries of its own.
-     * Each request is therefore repeated until one repetition passes.
+     * Each request is therefore repeated until one repetition passes. Only the long run checks the waits, which are slow.
      */
     @Test
-    @LongRun
     void everyRepeatableWriteNeedsAPermissionIsChargedAndWaitsForTheQuota() throws Exception {
         for (var request : requestsOf(TestUser.WITHOUT_RIGHTS).entrySet()) {
             await().untilAsserted(() -> assertThat(costOf(request.getValue()).logBytes)
@@ -128,7 +127,7 @@ final class LogWriteQuotaTest {
                             each -> each.logBytes <= ESTIMATE_FACTOR * each.chargedBytes);
             if (cost.logBytes > 0) {
                 writers.add(request.getKey().replaceAll(".*/", ""));
-                if (!request.getKey().matches(SENDS)) {
+                if (LongRun.ENABLED && !request.getKey().matches(SENDS)) {
                     assertWaitsForTheQuota(request.getKey(), request.getValue());
                 }
             }

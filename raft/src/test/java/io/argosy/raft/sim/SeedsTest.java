@@ -2,9 +2,7 @@ package io.argosy.raft.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.argosy.raft.storage.CaseSampler;
 import io.argosy.wire.testing.LongRun;
 import java.util.EnumSet;
 import java.util.Set;
@@ -65,7 +63,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {6, 45, 50, 73, 155})
     void entriesRecoveredAtLogOpenAreDurable(long seed) {
-        assertSeedPassesIfSampled(seed);
+        assertOldSeedPasses(seed);
     }
 
     /**
@@ -83,7 +81,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {11, 19, 371, 496, 3877, 222276, 222790, 300540, 602986, 627397})
     void laggingOrCorruptReplicaIsRepaired(long seed) {
-        assertSeedPassesIfSampled(seed);
+        assertOldSeedPasses(seed);
     }
 
     /**
@@ -97,7 +95,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {180, 232, 403, 748, 618903, 620213})
     void misplacedSectorsAreFoundAndRepairedWhileTheLogChanges(long seed) {
-        assertSeedPassesIfSampled(seed);
+        assertOldSeedPasses(seed);
     }
 
     /**
@@ -108,19 +106,19 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {2344, 2581, 3439, 208397, 220205, 224284})
     void corruptionAtTheLogStartIsRepaired(long seed) {
-        assertSeedPassesIfSampled(seed);
+        assertOldSeedPasses(seed);
     }
 
     /** With 25% message loss and no voter to spare, no candidate ever got all responses in one election. */
     @Test
     void candidateRetriesLostVoteRequests() {
-        assertSeedPasses(510082, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(510082);
     }
 
     /** A leader died before its own removal was committed, and did not know at its start that it had been a voter. */
     @Test
     void selfRemovingLeaderCampaignsRegardlessOfCommitIndex() {
-        assertSeedPasses(2002200, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(2002200);
     }
 
     /**
@@ -129,7 +127,7 @@ class SeedsTest {
      */
     @Test
     void membershipRestoredByRepairTakesEffect() {
-        assertSeedPasses(10019610, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(10019610);
     }
 
     /**
@@ -138,13 +136,13 @@ class SeedsTest {
      */
     @Test
     void lostEntryThatConflictsWithTheLeaderIsReplaced() {
-        assertSeedPasses(10108674, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(10108674);
     }
 
     /** The known terms of corrupt entries were applied to their replacements when those were lost too. */
     @Test
     void truncationDiscardsTheRecordedTermsOfCorruptEntries() {
-        assertSeedPasses(10403952, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(10403952);
     }
 
     /** The disk was full, and the index of a segment was missing. */
@@ -171,7 +169,7 @@ class SeedsTest {
     /** The simulator expected a lost entry back although it was never committed. */
     @Test
     void lostEntryOfUnknownTermIsReplacedByCommittedEntry() {
-        assertSeedPasses(706776, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(706776);
     }
 
     /** The simulator reported learners as stuck that got only a few entries a second at 25% message loss. */
@@ -184,11 +182,10 @@ class SeedsTest {
     /** Failed once while whole replicas were new in the simulator. */
     @Test
     void invariantsHoldForRegressionSeed279() {
-        assertSeedPasses(279, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
+        assertOldSeedPasses(279);
     }
 
-    private static void assertSeedPassesIfSampled(long seed) {
-        assumeTrue(CaseSampler.includes(seed, 4), LongRun.SKIP_REASON);
+    private static void assertOldSeedPasses(long seed) {
         assertSeedPasses(seed, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
