@@ -88,9 +88,9 @@ record Script(
         /** Backup is on, its store drops, delays and repeats requests, and leaders change. */
         BACKUP(40),
         /**
-         * One topic fills the log five times, while consumers of quiet topics are stopped. Leaders fail while they save
-         * messages, all replicas lose power, and replicas install snapshots. The feature level is the last one that
-         * saves messages, and usually rises.
+         * One topic fills the log five times, while consumers of quiet topics are stopped. Leaders fail while they move
+         * messages, all replicas lose power, and replicas install snapshots. Every fourth history starts at the last
+         * feature level that saves messages instead, which usually rises.
          */
         FLOOD(12),
         /**
@@ -266,14 +266,17 @@ record Script(
 
     /**
      * Every seventh group begins with an older replica, so that messages wait in rows of their own; not those whose
-     * theme needs a newer level. Another seventh of the themes about trims begins without history files.
+     * theme needs a newer level. Another seventh of the themes about trims, and every fourth flood, begins without
+     * history files.
      */
     static int initialFeatureLevel(long seed) {
         Scenario scenario = Scenario.of(seed);
-        if (scenario == Scenario.FLOOD
-                || (seed % 7 == 1
-                        && EnumSet.of(Scenario.SMALL_LOG, Scenario.BACKUP, Scenario.DAYS, Scenario.MISTAKES)
-                                .contains(scenario))) {
+        if (scenario == Scenario.FLOOD) {
+            return seed / 32 % 4 == 0 ? Feature.HISTORY_FILES.level() - 1 : Feature.LEVEL_SUPPORTED;
+        }
+        if (seed % 7 == 1
+                && EnumSet.of(Scenario.SMALL_LOG, Scenario.BACKUP, Scenario.DAYS, Scenario.MISTAKES)
+                        .contains(scenario)) {
             return Feature.HISTORY_FILES.level() - 1;
         }
         boolean mayBeOlder =
@@ -542,7 +545,11 @@ record Script(
                         (simulation, random) -> simulation.startConsumers());
             }
             for (int i = scenario == Scenario.FLOOD ? random.nextInt(4) : 0; i > 0; i--) {
-                addInterruption(randomFaultTime(), Command.Kind.SAVE);
+                if (initialFeatureLevel(seed) < Feature.HISTORY_FILES.level()) {
+                    addInterruption(randomFaultTime(), Command.Kind.SAVE);
+                } else {
+                    addJobFaults(1);
+                }
             }
             if (random.nextBoolean()) {
                 addStep(
