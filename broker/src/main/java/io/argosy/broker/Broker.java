@@ -5,7 +5,6 @@ import io.argosy.broker.hosts.MembershipAgent;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClusterSettingsConverter;
-import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -141,7 +140,7 @@ public final class Broker implements AutoCloseable {
                                 context.clock)));
         membership.ifPresent(MembershipAgent::start);
         replica.readiness.addCheck(BACKUP_FENCE_CHECK_NAME, leader.proposer().fence()::closedReason);
-        registerReadiness(replica, leader.leadership(), listenerWiring, registration.registrar, membership, lifecycle);
+        registerReadiness(replica, leader, admin, listenerWiring, registration.registrar, membership, lifecycle);
 
         clientAddress = config.listen().client().withPort(listenerWiring.clientServer.port());
         opsAddress = config.listen().ops().withPort(replica.opsServer.port());
@@ -253,7 +252,8 @@ public final class Broker implements AutoCloseable {
 
     private static void registerReadiness(
             ReplicaWiring replica,
-            LeadershipView leadership,
+            LeaderWiring leader,
+            AdminListener admin,
             BrokerListenerWiring ports,
             NameServerRegistrar registrar,
             Optional<MembershipAgent> membership,
@@ -261,7 +261,7 @@ public final class Broker implements AutoCloseable {
         ReadinessChecks readiness = replica.readiness;
         ReplicaReadiness ready = new ReplicaReadiness(
                 replica.node::status,
-                leadership,
+                leader.leadership(),
                 id -> isMember(replica.otherGroupRoutes, id),
                 replica.transport::peerRejectionReason,
                 ports.catchUpTracker);
@@ -273,7 +273,10 @@ public final class Broker implements AutoCloseable {
                         .orElseGet(ready::notReadyReason)
                         .or(() -> ports.clientServer.awaitsFirstOpening()
                                 ? Optional.of("the client port is not open yet")
-                                : Optional.empty()));
+                                : Optional.empty())
+                        .or(() -> leader.featureLevelComponents()
+                                .initialLevel()
+                                .notReadyReason(replica.node.status(), admin::fetchFeatureLevel)));
         readiness.addCheck("peers", replica.transport::duplicateProcessRejectionReason);
         readiness.addCheck("name servers", registrar::startupRejectionReason);
         readiness.addInfoCheck("name servers", registrar::rejectionReason);
@@ -327,8 +330,7 @@ public final class Broker implements AutoCloseable {
                 config.replica(),
                 // A fenced cluster must finish starting, so that an operator can cancel the hand-over.
                 replica.readiness.problems().keySet().stream().allMatch(BACKUP_FENCE_CHECK_NAME::equals),
-                replica.node.status().isLeader(),
-                replica.state.features().current());
+                replica.node.status().isLeader());
     }
 
     /** Returns whether the broker group is at the highest feature level that this version supports. */

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * cluster is ready when all of the following hold:
  * <ul>
  *   <li>Each broker group (Raft group) has one leader.
- *   <li>Each running replica has applied its log and has reached the required feature level.
+ *   <li>Each running replica is ready: it has applied its log and, in a new broker group, has reached its feature level.
  *   <li>The name server routes clients to those leaders.
  * </ul>
  */
@@ -31,7 +31,7 @@ public final class ClusterReadiness {
      *
      * @param ready the result of {@code /readyz} apart from a fence: the replica knows a leader and has applied its log
      */
-    public record ReplicaState(String group, int id, boolean ready, boolean isLeader, int featureLevel) {}
+    public record ReplicaState(String group, int id, boolean ready, boolean isLeader) {}
 
     private ClusterReadiness() {}
 
@@ -40,11 +40,8 @@ public final class ClusterReadiness {
      * not wait for readiness.
      *
      * @param nameServer the client address of the name server
-     * @param featureLevelMin the feature level that every replica must have reached; pass 0 if the cluster runs or once
-     *     ran an earlier release
      */
-    public static Optional<String> notReadyReason(
-            List<ReplicaState> replicas, HostPort nameServer, int featureLevelMin) {
+    public static Optional<String> notReadyReason(List<ReplicaState> replicas, HostPort nameServer) {
         if (replicas.isEmpty()) {
             return Optional.of("no replica is running");
         }
@@ -59,10 +56,6 @@ public final class ClusterReadiness {
             }
             if (!replica.ready) {
                 return Optional.of(name(replica) + " is not ready");
-            }
-            if (replica.featureLevel < featureLevelMin) {
-                return Optional.of(
-                        name(replica) + " uses feature level " + replica.featureLevel + ", not " + featureLevelMin);
             }
         }
         return describeMissingRoute(leaders, nameServer);

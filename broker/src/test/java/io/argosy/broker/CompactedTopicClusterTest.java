@@ -92,7 +92,6 @@ final class CompactedTopicClusterTest {
                 storage,
                 new FileSystemDisk());
         client = cluster.client();
-        await().until(() -> cluster.broker(cluster.awaitLeader()).isAtLatestFeatureLevel());
     }
 
     @AfterEach

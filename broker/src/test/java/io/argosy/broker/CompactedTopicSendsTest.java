@@ -83,7 +83,6 @@ final class CompactedTopicSendsTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(directory, 1);
-        await().until(() -> cluster.broker(1).isAtLatestFeatureLevel());
         admin = cluster.admin(1).withDeadline(null);
         client = cluster.client();
         producer = client.producer().name("app").compression(Compression.LZ4).build();

@@ -156,7 +156,6 @@ final class FetchingClusterTest {
     void batchesThatShareLogEntriesAreReadInOrderFromDiskAndMemory() throws Exception {
         int queues = 100;
         int count = 6 * queues;
-        await().until(() -> cluster.broker(cluster.awaitLeader()).isAtLatestFeatureLevel());
         CreateTopicRequest wide = createTopicRequest("wide", queues);
         await().until(() ->
                 leaderAdmin().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);

@@ -89,7 +89,6 @@ final class HistoryFilesClusterTest {
                 ArgosyClient client = cluster.client();
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
-            await().until(() -> cluster.broker(cluster.awaitLeader()).isAtLatestFeatureLevel());
             createTopic(cluster, client, TOPIC, TopicLimits.RETENTION_FOREVER);
             createTopic(cluster, client, "flood", Duration.ofDays(3));
             Set<Seen> sent = sendLedger(producer);

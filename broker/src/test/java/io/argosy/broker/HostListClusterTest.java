@@ -230,6 +230,9 @@ final class HostListClusterTest {
     private void awaitVoters(Integer... ids) {
         for (int slot : runningBrokers.keySet()) {
             awaitReadiness(slot, "ready\n");
+            assertThat(requireNonNull(runningBrokers.get(slot)).broker().isAtLatestFeatureLevel())
+                    .as("a ready replica has the current feature level")
+                    .isTrue();
             await().untilAsserted(() -> {
                 var membership = status(slot).membership().orElseThrow();
                 assertThat(membership.voters())

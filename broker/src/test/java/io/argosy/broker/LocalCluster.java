@@ -8,7 +8,6 @@ import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.protocol.stream.ProduceFetchService;
 import io.argosy.broker.protocol.stream.ProduceLimits;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
@@ -73,7 +72,6 @@ final class LocalCluster implements AutoCloseable {
     private final Namesrv namesrv;
     private final List<ManagedChannel> adminChannels = new ArrayList<>();
     private final List<Broker> otherGroupBrokers = new ArrayList<>();
-    private int featureLevelMin;
 
     /** Small segments: a fresh one is written with zeros ahead, and a test has several replicas on one disk. */
     static final RaftConfig.StorageConfig SMALL_SEGMENTS =
@@ -97,17 +95,13 @@ final class LocalCluster implements AutoCloseable {
         this.namesrv = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile));
     }
 
-    /**
-     * Starts everything, creates the group and waits for its feature level. That rises a moment after the first election,
-     * and until then the group refuses what needs it.
-     */
+    /** Starts everything, creates the broker group and waits until it is ready. */
     static LocalCluster start(Path directory, int replicas) throws Exception {
         return start(directory, replicas, RaftConfig.ReplicationLimits.DEFAULT);
     }
 
     static LocalCluster start(Path directory, int replicas, RaftConfig.ReplicationLimits limits) throws Exception {
-        return new LocalCluster(directory, replicas, limits, SMALL_SEGMENTS)
-                .bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
+        return new LocalCluster(directory, replicas, limits, SMALL_SEGMENTS).bootstrap(new FileSystemDisk());
     }
 
     /** As {@link #start(Path, int)}, with one replica that uses the given monotonic clock and limits. */
@@ -115,24 +109,24 @@ final class LocalCluster implements AutoCloseable {
         LocalCluster cluster = new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
         cluster.nanoClock = nanoClock;
         cluster.protocols = List.of(ProduceFetchService.factory(produceLimits));
-        return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
+        return cluster.bootstrap(new FileSystemDisk());
     }
 
     /** As {@link #start(Path, int)}, with one replica that also serves the given protocol. */
     static LocalCluster startWithProtocols(Path directory, ClientProtocol.Factory protocol) throws Exception {
         LocalCluster cluster = new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
         cluster.protocols.add(protocol);
-        return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
+        return cluster.bootstrap(new FileSystemDisk());
     }
 
     /** As {@link #start(Path, int)}, with one replica whose feature level rises no further than to this one. */
     static LocalCluster startAtFeatureLevel(Path directory, int level) throws Exception {
         Files.writeString(Files.createDirectories(dataDir(directory, 1)).resolve("feature-hold"), level + "\n");
         return new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS)
-                .bootstrap(new FileSystemDisk(), level);
+                .bootstrap(new FileSystemDisk());
     }
 
-    /** As {@link #start(Path, int)}, with other settings, on another disk, and at whatever feature level. */
+    /** As {@link #start(Path, int)}, with other settings and on another disk. */
     static LocalCluster create(
             Path directory,
             int replicas,
@@ -140,11 +134,10 @@ final class LocalCluster implements AutoCloseable {
             RaftConfig.StorageConfig storage,
             Disk disk)
             throws Exception {
-        return new LocalCluster(directory, replicas, limits, storage).bootstrap(disk, 0);
+        return new LocalCluster(directory, replicas, limits, storage).bootstrap(disk);
     }
 
-    private LocalCluster bootstrap(Disk disk, int featureLevel) {
-        featureLevelMin = featureLevel;
+    private LocalCluster bootstrap(Disk disk) {
         try {
             addresses.keySet().forEach(id -> startBroker(id, disk));
             // The first request between replicas may take longer than the bootstrap waits for it.
@@ -372,7 +365,7 @@ final class LocalCluster implements AutoCloseable {
         AtomicReference<List<ReplicaState>> states = new AtomicReference<>(List.of());
         await().atMost(TIMEOUT).untilAsserted(() -> {
             List<ReplicaState> now = group.stream().map(Broker::replicaState).toList();
-            assertThat(ClusterReadiness.notReadyReason(now, namesrv.clientAddress(), featureLevelMin))
+            assertThat(ClusterReadiness.notReadyReason(now, namesrv.clientAddress()))
                     .isEmpty();
             states.set(now);
         });

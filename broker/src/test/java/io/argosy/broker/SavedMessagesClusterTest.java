@@ -57,7 +57,6 @@ final class SavedMessagesClusterTest {
         var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 512 << 10, LOG_BYTES_MAX);
         try (LocalCluster cluster = LocalCluster.create(directory, 3, smallCache, storage, new FileSystemDisk());
                 ArgosyClient client = cluster.client()) {
-            await().until(() -> cluster.broker(cluster.awaitLeader()).isAtLatestFeatureLevel());
             int leader = cluster.awaitLeader();
             int late = leader % 3 + 1;
             AdminGrpc.AdminBlockingStub admin = cluster.admin(leader);

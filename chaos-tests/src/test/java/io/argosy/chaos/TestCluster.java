@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ClusterReadiness.ReplicaState;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
@@ -56,18 +55,12 @@ final class TestCluster extends ProcessCluster {
     private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(400);
 
     private final PortBlockReservation reservation;
-    private final int featureLevelMin;
     private final Map<String, RemotingClientProcess> remotingClientsByVersion = new HashMap<>();
 
     private TestCluster(
-            Path directory,
-            PortBlockReservation reservation,
-            int replicas,
-            int featureLevelMin,
-            Map<String, String> environment) {
+            Path directory, PortBlockReservation reservation, int replicas, Map<String, String> environment) {
         super(homePath(), directory, reservation.ports().namesrv(), replicas, withTestDefaults(environment));
         this.reservation = reservation;
-        this.featureLevelMin = featureLevelMin;
     }
 
     static Map<String, String> withTestDefaults(Map<String, String> environment) {
@@ -106,8 +99,7 @@ final class TestCluster extends ProcessCluster {
             String name, int replicas, Map<String, String> environment, Consumer<TestCluster> configure) {
         Path directory = workPath(name);
         RunDirectoryCleaner.delete(directory);
-        int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
-        TestCluster cluster = new TestCluster(directory, claimPorts(), replicas, featureLevelMin, environment);
+        TestCluster cluster = new TestCluster(directory, claimPorts(), replicas, environment);
         try {
             configure.accept(cluster);
             cluster.start();
@@ -124,7 +116,7 @@ final class TestCluster extends ProcessCluster {
 
     @Override
     public TestCluster withEnvironment(Map<String, String> otherEnvironment) {
-        return new TestCluster(directory(), reservation, replicaCount(), featureLevelMin, otherEnvironment);
+        return new TestCluster(directory(), reservation, replicaCount(), otherEnvironment);
     }
 
     @Override
@@ -172,7 +164,7 @@ final class TestCluster extends ProcessCluster {
                             .filter(replica -> isListening(replicaPort(replica)))
                             .mapToObj(this::state)
                             .toList();
-                    assertThat(ClusterReadiness.notReadyReason(running, nameServer, featureLevelMin))
+                    assertThat(ClusterReadiness.notReadyReason(running, nameServer))
                             .isEmpty();
                 });
     }
@@ -188,9 +180,8 @@ final class TestCluster extends ProcessCluster {
 
     private ReplicaState state(int replica) {
         String metrics = metrics(replica);
-        int level = (int) firstSample(metrics, "argosy_feature_level").orElse(0);
         boolean isLeader = firstSample(metrics, "argosy_raft_leader").orElse(0) == 1;
-        return new ReplicaState("g1", replica, isReady(replica), isLeader, level);
+        return new ReplicaState("g1", replica, isReady(replica), isLeader);
     }
 
     /** On a busy machine an election may be in progress at any time. */

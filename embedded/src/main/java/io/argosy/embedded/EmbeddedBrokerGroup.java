@@ -3,7 +3,6 @@ package io.argosy.embedded;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
@@ -224,8 +223,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
                         runningReplicasById.values().stream()
                                 .map(replica -> replica.broker.replicaState())
                                 .toList(),
-                        nameServer,
-                        Feature.LEVEL_SUPPORTED);
+                        nameServer);
     }
 
     /**

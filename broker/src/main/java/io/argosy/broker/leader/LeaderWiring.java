@@ -73,6 +73,7 @@ import io.argosy.broker.leader.transaction.ProducerTransactionCoordinator;
 import io.argosy.broker.leader.upgrade.FeatureLevelComponents;
 import io.argosy.broker.leader.upgrade.FeatureLevelHold;
 import io.argosy.broker.leader.upgrade.FeatureLevelUpgrader;
+import io.argosy.broker.leader.upgrade.InitialLevelCheck;
 import io.argosy.broker.leader.upgrade.PreUpgradeDataCheck;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
@@ -293,6 +294,7 @@ public final class LeaderWiring {
                                 clock,
                                 dependencies.nanoClock),
                         dependencies.executors.newTimer("backup")));
+        var hasData = new PreUpgradeDataCheck(state.topics(), dependencies.log, clock.millis());
         featureLevelComponents = new FeatureLevelComponents(
                 state.features(),
                 dependencies.featureLevelHold,
@@ -301,9 +303,10 @@ public final class LeaderWiring {
                         proposer,
                         state.features(),
                         dependencies.featureLevelHold,
-                        new PreUpgradeDataCheck(state.topics(), dependencies.log, clock.millis()),
+                        hasData,
                         clock,
-                        dependencies.nanoClock));
+                        dependencies.nanoClock),
+                new InitialLevelCheck(state.features(), dependencies.featureLevelHold, hasData));
         topicResolver = new PublishTopicResolver(
                 proposer,
                 state.topics(),

@@ -8,7 +8,6 @@ import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ReplicaAddresses;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.MessageListener;
 import io.argosy.client.PushConsumer;
@@ -117,9 +116,7 @@ public final class TestClusters {
     /** Waits until servers that a test started itself pass {@link ClusterReadiness}. */
     public static void awaitReady(Collection<Broker> brokers, Namesrv namesrv) {
         await().untilAsserted(() -> assertThat(ClusterReadiness.notReadyReason(
-                        brokers.stream().map(Broker::replicaState).toList(),
-                        namesrv.clientAddress(),
-                        Feature.LEVEL_SUPPORTED))
+                        brokers.stream().map(Broker::replicaState).toList(), namesrv.clientAddress()))
                 .isEmpty());
     }
 }

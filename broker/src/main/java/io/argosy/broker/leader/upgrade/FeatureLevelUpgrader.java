@@ -104,7 +104,7 @@ public final class FeatureLevelUpgrader {
      */
     private record PollRound(long lastIndex, long startNanos, Map<ReplicaId, CompletableFuture<Integer>> responses) {
 
-        boolean isTimedOut(long nowNanos) {
+        boolean isFinished(long nowNanos) {
             return nowNanos - startNanos >= ROUND_TIMEOUT.toNanos()
                     || responses.values().stream().allMatch(CompletableFuture::isDone);
         }
@@ -213,7 +213,7 @@ public final class FeatureLevelUpgrader {
             lastPollNanos = now;
             round = Optional.of(startPoll(members.get(), status, now, ask));
         }
-        if (round.isPresent() && round.get().isTimedOut(now)) {
+        if (round.isPresent() && round.get().isFinished(now)) {
             PollRound finishedRound = round.get();
             round = Optional.empty();
             if (proposedLevel <= level.current()) {
@@ -289,9 +289,7 @@ public final class FeatureLevelUpgrader {
         finishedRound.responses().forEach((member, response) -> {
             OptionalInt known = finishedRound.levelOf(member);
             if (known.isEmpty()) {
-                reasons.add("replica " + member
-                        + " does not respond: start it, or remove it from the group with 'argosy raft remove --replica "
-                        + member + "'");
+                reasons.add(describeUnresponsive(member));
             } else if (known.getAsInt() <= level.current()) {
                 reasons.add("replica " + member + " supports only level " + known.getAsInt()
                         + ": upgrade it or, if it is held at that level, release the hold with 'argosy raft features"
@@ -299,6 +297,12 @@ public final class FeatureLevelUpgrader {
             }
         });
         return "the group stays at feature level " + level.current() + "; " + String.join("; ", reasons);
+    }
+
+    static String describeUnresponsive(ReplicaId member) {
+        return "replica " + member
+                + " does not respond: start it, or remove it from the group with 'argosy raft remove --replica "
+                + member + "'";
     }
 
     private void completeRequests(Outcome outcome) {

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Tests whether the broker group held data before this process started. If so, a rollback to an older software version
  * must remain possible. The result is false for a newly created broker group, even if clients have already written to
- * it. Not thread-safe.
+ * it. Thread-safe.
  */
 public final class PreUpgradeDataCheck implements BooleanSupplier {
 
@@ -36,7 +36,7 @@ public final class PreUpgradeDataCheck implements BooleanSupplier {
     }
 
     @Override
-    public boolean getAsBoolean() {
+    public synchronized boolean getAsBoolean() {
         if (topics.all().isEmpty()) {
             return false;
         }
