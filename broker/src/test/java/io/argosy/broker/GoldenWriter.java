@@ -15,6 +15,7 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
@@ -482,7 +483,7 @@ final class GoldenWriter {
 
     /** Rows that the entries lead to from nothing, each applied alone. */
     static List<String> stateRowsAfterReplaying(List<LogEntry> entries) {
-        InMemoryStateStore store = new InMemoryStateStore();
+        InMemoryStateStore store = new InMemoryStateStore(Feature.LEVEL_FIRST);
         ReplicatedState replicated = ReplicatedState.of(store);
         entries.forEach(entry -> replicated.machine().apply(List.of(entry)));
         return StoppedReplica.dumpStoreRows(store);

@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
@@ -31,6 +32,9 @@ import io.argosy.broker.protocol.rocketmq.SendHandler;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.pending.PendingMessageReader;
@@ -42,6 +46,7 @@ import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
@@ -68,7 +73,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
-/** The replicated state of a single replica, with a manual clock. */
+/** The replicated state of a single replica, with a manual clock. Its feature level is that of its store. */
 public final class LeaderFixture {
 
     public static final String CLIENT = "client-1";
@@ -188,7 +193,27 @@ public final class LeaderFixture {
                 raft, state, new TopicBacklogs(state, expired, InstantSource.system(), () -> 0), capacity);
     }
 
+    /** Makes this a broker group of an older feature level. Only topics may have been created so far. */
+    public void startAtLevel(int level) {
+        assertThat(raft.entries())
+                .as("the commands that were applied at level %d", features.current())
+                .map(entry -> Command.kindOf(entry.payload()))
+                .isSubsetOf(Command.Kind.CREATE_TOPIC);
+        ((InMemoryStateStore) store).setFeatureLevel(level);
+        features.reload(store);
+    }
+
+    /** Upgrades a broker group that {@linkplain #startAtLevel started at an older level}. */
+    public void raiseLevel(int level) {
+        assertThat(level).as("the new feature level").isGreaterThanOrEqualTo(features.current());
+        commit(new RaiseFeatureLevel(1, level));
+    }
+
     public long commit(Command command) {
+        if (command instanceof TrimLog && features.isOn(Feature.HISTORY_FILES) && queues.movedIndex() == 0) {
+            throw new AssertionError(
+                    "No leader of this level trims before a history job: use TrimFixture or startAtLevel");
+        }
         long[] index = new long[1];
         ByteBuffer payload = command.encode();
         raft.propose(payload, LogEntry.crcOf(payload), result -> index[0] = ((ProposeResult.Committed) result).index());

@@ -15,8 +15,6 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.SystemTimeScheduler;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.ReplicaId;
@@ -42,7 +40,6 @@ public final class SingleNodeLeader implements AutoCloseable {
     }
 
     SingleNodeLeader(ResourceAuthorizer authorizer, Path directory, LongSupplier nanoClock) throws IOException {
-        apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader = new LeaderWiring(
                 new LeaderWiring.Dependencies(
                         "g1",

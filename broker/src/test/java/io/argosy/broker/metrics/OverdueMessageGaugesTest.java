@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
@@ -21,10 +19,6 @@ final class OverdueMessageGaugesTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final OverdueMessageGauges gauges = new OverdueMessageGauges(leader.pendingTable, leader.clock);
-
-    OverdueMessageGaugesTest() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-    }
 
     @Test
     void nothingIsOverdueWithoutPendingMessages() {

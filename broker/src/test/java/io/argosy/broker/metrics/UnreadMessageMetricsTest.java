@@ -3,9 +3,9 @@ package io.argosy.broker.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -23,7 +23,7 @@ final class UnreadMessageMetricsTest {
         leader.commit(new CreateTopic(leader.clock.millis(), "orders", 1, Duration.ofDays(3)));
         assertThat(countersAtStart()).hasSize(1);
 
-        leader.commit(new TrimLog(leader.clock.millis(), 1));
+        TrimFixture.deleteUpTo(leader, 1);
 
         assertThat(countersAtStart()).isEmpty();
     }

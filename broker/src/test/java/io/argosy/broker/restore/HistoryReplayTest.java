@@ -22,7 +22,8 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DropHistoryFile;
@@ -75,7 +76,7 @@ final class HistoryReplayTest {
                 START_MILLIS);
         rocks = RocksStateStore.open(directory.resolve("primary"), STATE_STORE_MEMORY_BYTES);
         primary = ReplicatedState.of(rocks);
-        commit(new RecordAuditEvent(START_MILLIS, RecordAuditEvent.NEW_EVENT_NUMBER, ByteBuffer.allocate(0)));
+        commit(new RaiseFeatureLevel(START_MILLIS, Feature.LEVEL_SUPPORTED));
         commit(new CreateTopic(START_MILLIS, "orders", 1, Duration.ofDays(1)));
         topicId = primary.topics().topic("orders").orElseThrow().topicId();
         for (int i = 0; i < MESSAGES; i++) {

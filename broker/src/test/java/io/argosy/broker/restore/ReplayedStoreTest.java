@@ -57,7 +57,7 @@ final class ReplayedStoreTest {
             LeaderFixture primary = new LeaderFixture(store);
             List<LogEntry> log = new ArrayList<>();
             primary.machine.onApplied(log::addAll);
-            primary.commit(new RaiseFeatureLevel(primary.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+            primary.commit(new RaiseFeatureLevel(primary.nowMillis.get(), Feature.HISTORY_FILES.level() - 1));
             primary.commit(new CreateTopic(primary.nowMillis.get(), "invoices", 1, Duration.ofDays(3)));
             publish(primary, "read", "saved first");
             ReplayStart withoutSaved = createCheckpoint(primary, "early");

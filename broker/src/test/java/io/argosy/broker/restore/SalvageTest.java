@@ -20,7 +20,8 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreInfo;
@@ -106,7 +107,7 @@ final class SalvageTest {
 
     private Command command(int index) {
         return switch (index) {
-            case 1 -> new RecordAuditEvent(START_MILLIS, RecordAuditEvent.NEW_EVENT_NUMBER, ByteBuffer.allocate(0));
+            case 1 -> new RaiseFeatureLevel(START_MILLIS, Feature.LEVEL_SUPPORTED);
             case 2 -> new CreateTopic(START_MILLIS, "orders", 1, Duration.ofDays(1));
             default ->
                 new PublishBatch.Builder(topicId, 0, START_MILLIS + index, PublishBatch.ClientHash.NONE, 1, 2)

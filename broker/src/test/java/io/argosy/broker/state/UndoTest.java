@@ -8,6 +8,7 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
@@ -19,7 +20,6 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
@@ -27,11 +27,9 @@ import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TopicSettings;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Action;
 import io.argosy.broker.state.command.UndoWindow.Result;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -194,7 +192,6 @@ final class UndoTest {
 
     @Test
     void batchCommittedWhileItsTopicIsDeletedIsRestoredWithTheTopic() {
-        leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
                 CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, 0, 0, 0), NOW, ORDERS_ID));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "orders", batch)), 0);
@@ -257,7 +254,6 @@ final class UndoTest {
 
     @Test
     void firstBatchToATopicUndeletedUnderANewNameIsNotADuplicate() {
-        leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(first, LogEntry.crcOf(first), result -> {});
         deleteTopic("orders");
@@ -274,7 +270,7 @@ final class UndoTest {
     @ParameterizedTest
     @CsvSource({"9, 2", "10, 1"})
     void batchRetriedAfterUndeleteIsStoredOnce(int level, int stored) {
-        leader.commit(new RaiseFeatureLevel(NOW, level));
+        leader.startAtLevel(level);
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
         deleteTopic("orders");
@@ -290,7 +286,7 @@ final class UndoTest {
     @ParameterizedTest
     @CsvSource({"9, 1", "10, 1", "10, 5"})
     void producerThatRestartsItsSequenceLosesNothing(int level, int lastSequence) {
-        leader.commit(new RaiseFeatureLevel(NOW, level));
+        leader.startAtLevel(level);
         send(lastSequence, Integer.MAX_VALUE);
         deleteTopic("orders");
         restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
@@ -304,9 +300,9 @@ final class UndoTest {
 
     @Test
     void dedupStateFromBelowFeatureLevel10IsDroppedOnUndelete() {
-        leader.commit(new RaiseFeatureLevel(NOW, 9));
+        leader.startAtLevel(9);
         send(1, 100);
-        leader.commit(new RaiseFeatureLevel(NOW, 10));
+        leader.raiseLevel(10);
         deleteTopic("orders");
         restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
 
@@ -318,7 +314,6 @@ final class UndoTest {
     /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
     @Test
     void retriedBatchesAreDeduplicatedEvenIfMessageIdsAreOutOfOrder() {
-        leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         send(5, 200);
         send(6, 100);
         restart();
@@ -374,9 +369,9 @@ final class UndoTest {
 
         assertThat(leader.topics.retentionRangeAt(NOW).orElseThrow().maxRetention())
                 .isEqualTo(THREE_DAYS);
-        leader.commit(new TrimLog(NOW + 10 * MINUTE, 0));
+        TrimFixture.deleteExpired(leader, NOW + 10 * MINUTE);
         assertThat(messageCount(ORDERS_ID)).isEqualTo(5);
-        leader.commit(new TrimLog(NOW + THREE_DAYS.toMillis() + 1, 0));
+        TrimFixture.deleteExpired(leader, NOW + THREE_DAYS.toMillis() + 1);
         assertThat(messageCount(ORDERS_ID)).isZero();
     }
 
@@ -529,7 +524,7 @@ final class UndoTest {
     }
 
     private long messageCountAfterTrim(long afterMinutes) {
-        leader.commit(new TrimLog(NOW + afterMinutes * MINUTE, 0));
+        TrimFixture.deleteExpired(leader, NOW + afterMinutes * MINUTE);
         restart();
         return messageCount(ORDERS_ID);
     }
@@ -582,7 +577,6 @@ final class UndoTest {
 
     @Test
     void expiredMessagesDoNotReturnWithALongerRetention() {
-        leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
         immediateOptionEndsTheGracePeriod();
         setRetention(THREE_DAYS, 700);
         restart();
@@ -595,7 +589,6 @@ final class UndoTest {
 
     @Test
     void shorterRetentionDeletesNothingBeforeTheNextTrim() {
-        leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
         leader.commit(batch(ORDERS_ID, 5));
         assertThat(messageCountAfterTrim(600)).isEqualTo(5);
         leader.commit(new ConfigureTopic(

@@ -16,6 +16,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.raft.LogEntry;
@@ -67,9 +68,19 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     /** @param log the entries that the replica starts with */
     ArchivingReplica(ObjectStore store, BackupConfig config, Path directory, List<LogEntry> log, long recoveryEpoch) {
+        this(store, config, directory, log, recoveryEpoch, Feature.LEVEL_SUPPORTED);
+    }
+
+    ArchivingReplica(
+            ObjectStore store,
+            BackupConfig config,
+            Path directory,
+            List<LogEntry> log,
+            long recoveryEpoch,
+            int featureLevel) {
         try {
             state = ReplicatedState.of(
-                    new InMemoryStateStore(), HistoryDirectory.open(new FileSystemDisk(), directory));
+                    new InMemoryStateStore(featureLevel), HistoryDirectory.open(new FileSystemDisk(), directory));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -33,7 +33,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,9 +56,11 @@ final class BackupSafeguardsTest {
     private final Archive archive = new Archive(reliableStore, ArchiveKeys.NONE, "g1");
     private ArchivingReplica replica;
     private UUID timeline;
+    private int featureLevel;
 
     @BeforeEach
-    void enableBackup() {
+    void enableBackup(TestInfo test) {
+        featureLevel = test.getTags().contains("level-16") ? 16 : Feature.LEVEL_SUPPORTED;
         replica = start(store, List.of());
         assertThat(rejectionMessageOf(Action.ENABLE, false)).isEmpty();
         timeline = UUID.fromString(replica.status().getTimeline());
@@ -64,11 +68,7 @@ final class BackupSafeguardsTest {
 
     private ArchivingReplica start(InMemoryStore at, List<LogEntry> log) {
         return new ArchivingReplica(
-                at, BackupConfig.toDirectory(directory, ofSeconds(5), ofMinutes(10)), directory, log, 0);
-    }
-
-    private void raiseFeatureLevel() {
-        replica.commit(new RaiseFeatureLevel(replica.nowMillis(), Feature.LEVEL_SUPPORTED));
+                at, BackupConfig.toDirectory(directory, ofSeconds(5), ofMinutes(10)), directory, log, 0, featureLevel);
     }
 
     /** Runs a change, and returns its error or an empty string. */
@@ -80,7 +80,6 @@ final class BackupSafeguardsTest {
     }
 
     private HandOverMark handOver() {
-        raiseFeatureLevel();
         assertThat(rejectionMessageOf(Action.HAND_OVER, false)).isEmpty();
         return currentHandOverMark();
     }
@@ -122,6 +121,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
+    @Tag("level-16")
     void cancellingAHandOverRequiresTheObjectStoreEvenBelowTheFeatureLevel() throws IOException {
         rejectionMessageOf(Action.HAND_OVER, false);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
@@ -196,7 +196,6 @@ final class BackupSafeguardsTest {
 
     @Test
     void backupResetDoesNotUndoAConcurrentHandOver() {
-        raiseFeatureLevel();
         var reset = replica.requestBackupChange(Action.RESET, false);
 
         String rejection = rejectionMessageOf(Action.HAND_OVER, false);
@@ -273,7 +272,6 @@ final class BackupSafeguardsTest {
     @ParameterizedTest
     @ValueSource(strings = {"ALTER", "ENABLE"})
     void shortenedBackupWindowDeletesNothingForAnHourEvenAfterARestart(Action action) {
-        raiseFeatureLevel();
         long first = earliestRestorableMillisAfter(ofHours(2));
         earliestRestorableMillisAfter(ofHours(2));
         replica.configureBackup(action, ofMinutes(1));
@@ -285,7 +283,6 @@ final class BackupSafeguardsTest {
 
     @Test
     void backupResetDoesNotBypassTheGracePeriodOfAShortenedBackupWindow() throws IOException {
-        raiseFeatureLevel();
         rejectionMessageOf(Action.DISABLE, false);
         replica.configureBackup(Action.ENABLE, ofMinutes(1));
         rejectionMessageOf(Action.RESET, false);
@@ -297,13 +294,15 @@ final class BackupSafeguardsTest {
     }
 
     @Test
+    @Tag("level-16")
     void restoreSuspendsBackupExpiryOnlyIfTheFeatureLevelSupportsIt() {
         replica.configureBackup(Action.ALTER, ofMinutes(1));
         replica.commit(new MarkRestored(replica.nowMillis(), 1 << 20, Optional.of(timeline)));
         assertThat(replica.state.backup().current().expirySuspendedUntilMillis())
                 .isZero();
 
-        raiseFeatureLevel();
+        replica.commit(new RaiseFeatureLevel(replica.nowMillis(), Feature.LEVEL_SUPPORTED));
+
         replica.commit(new MarkRestored(replica.nowMillis(), 1 << 20, Optional.of(timeline)));
         assertThat(replica.status().getGraceUntilMillis())
                 .isEqualTo(replica.nowMillis() + ofHours(1).toMillis());

@@ -11,7 +11,6 @@ import io.argosy.archive.InMemoryStore;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.VerificationProgress;
 import io.argosy.broker.state.command.ConfigureBackup;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.LogEntry;
 import java.io.IOException;
@@ -28,15 +27,16 @@ final class BackupScrubberTest {
 
     private final InMemoryStore store = new InMemoryStore();
 
+    private int featureLevel = Feature.LEVEL_SUPPORTED;
+
     private ArchivingReplica start(long rate, List<LogEntry> log) {
         var config = new BackupConfig(
                 Optional.empty(), Optional.empty(), ofSeconds(5), ofDays(1), 0, BackupConfig.S3.DEFAULT, rate);
-        return new ArchivingReplica(store, config, directory, log, 0);
+        return new ArchivingReplica(store, config, directory, log, 0, featureLevel);
     }
 
-    private ArchivingReplica startWithBackup(long rate, int level) {
+    private ArchivingReplica startWithBackup(long rate) {
         ArchivingReplica replica = start(rate, List.of());
-        replica.commit(new RaiseFeatureLevel(replica.nowMillis(), level));
         replica.configureBackup(ConfigureBackup.Action.ENABLE, ofDays(2));
         for (int i = 0; i < 30; i++) {
             replica.commit(replica.dataCommand(10));
@@ -70,7 +70,7 @@ final class BackupScrubberTest {
     @Test
     void rateLimitedScrubResumesAfterFailoverAndReuploadsACorruptChunk() throws IOException {
         long oneObjectPerSecond = 64 << 10;
-        ArchivingReplica replica = startWithBackup(oneObjectPerSecond, Feature.SALVAGE.level());
+        ArchivingReplica replica = startWithBackup(oneObjectPerSecond);
         corruptOldestChunk();
         replica.runFor(ofSeconds(35));
         assertThat(isBackupIntact()).isFalse();
@@ -87,7 +87,8 @@ final class BackupScrubberTest {
 
     @Test
     void corruptionIsReportedAcrossLeadersUntilItIsRepaired() throws IOException {
-        ArchivingReplica replica = startWithBackup(1 << 20, Feature.SALVAGE.level() - 1);
+        featureLevel = Feature.SALVAGE.level() - 1;
+        ArchivingReplica replica = startWithBackup(1 << 20);
         String chunk = corruptOldestChunk();
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.DELETE && key.equals(chunk)
                 ? InMemoryStore.Fault.DROP_REQUEST

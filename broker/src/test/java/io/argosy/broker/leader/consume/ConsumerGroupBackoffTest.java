@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings.AllFailPolicy;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -365,7 +366,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     /** There an operator could not switch it off. */
     @Test
     void noGroupBacksOffBelowTheFeatureLevel() {
-        backoffEnabled = false;
+        leader.startAtLevel(Feature.CONSUMER_BACKOFF.level() - 1);
         publish(10);
         new PollingConsumer("c", false);
 

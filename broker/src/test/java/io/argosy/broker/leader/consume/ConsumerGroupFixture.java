@@ -31,7 +31,6 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -64,14 +63,8 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     LeaderFixture leader = new LeaderFixture(store);
     long term = 1;
     boolean isLeader = true;
-    boolean deliveryAttemptsLimited = true;
-    boolean filterPersistenceEnabled = true;
     /** The filters of live clients; empty while the leader does not know them. */
     Optional<Set<MessageFilter>> filters = Optional.empty();
-
-    boolean failureReasonsEnabled = true;
-    boolean backoffEnabled = true;
-    int featureLevel = Feature.LEVEL_SUPPORTED;
 
     final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
 
@@ -118,13 +111,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         task -> workers.execute(task),
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
-                        feature -> switch (feature) {
-                            case DELIVERY_ATTEMPTS -> deliveryAttemptsLimited;
-                            case FAILURE_REASONS -> failureReasonsEnabled;
-                            case CONSUMER_BACKOFF -> backoffEnabled;
-                            case RETAINED_FILTERS -> filterPersistenceEnabled;
-                            default -> feature.level() <= featureLevel;
-                        },
+                        leader.features::isOn,
                         java.time.Duration.ofDays(3),
                         loop),
                 new ConsumeService.Collaborators(

@@ -27,6 +27,8 @@ import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.DeletionCounts;
@@ -82,11 +84,6 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     long firstStoredMillis = 1000;
 
     private int currentTopicId = TOPIC_ID;
-    /** The group is above the level of the first release. */
-    boolean deliveryAttemptsLimited;
-
-    /** Whether the feature level has acknowledgement timeouts and renewable leases. */
-    boolean ackTimeoutsEnabled = true;
 
     /** Happens once, as soon as the leader has seen where a queue ends. */
     Runnable onOffsetLookup = () -> {};
@@ -95,6 +92,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     final ManualLoop loop = new ManualLoop();
     private final InMemoryStateStore store = new InMemoryStateStore();
+    private final FeatureLevel features = new FeatureLevel(store);
     private FakeLeadership leadership;
     SingleNodeRaft raft;
     ConsumerGroupTable groupTable;
@@ -137,12 +135,18 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     private void start(List<LogEntry> log, long term) {
         groupTable = loadGroupTable();
-        BrokerStateMachine machine = new BrokerStateMachine(store, List.of(groupTable));
+        ReplicatedState state = ReplicatedState.of(store);
+        BrokerStateMachine machine = new BrokerStateMachine(store, List.of(groupTable, state.consumers()));
         raft = new SingleNodeRaft(machine, log);
         leadership = new FakeLeadership();
         becomeLeader(term);
-        consumeService = createConsumeService();
+        consumeService = createConsumeService(state);
         loop.runUntilIdle();
+    }
+
+    void setFeatureLevel(int level) {
+        store.setFeatureLevel(level);
+        features.reload(store);
     }
 
     void becomeLeader(long term) {
@@ -155,12 +159,12 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     }
 
     private ConsumerGroupTable loadGroupTable() {
-        DeletionCounts deletions = new DeletionCounts(new TopicTable(store), this, () -> true);
-        return new ConsumerGroupTable(
-                store, topicId -> topicExists, topicId -> true, this, deletions, feature -> ackTimeoutsEnabled);
+        DeletionCounts deletions =
+                new DeletionCounts(new TopicTable(store), this, () -> features.isOn(Feature.DELETION_COUNTS));
+        return new ConsumerGroupTable(store, topicId -> topicExists, topicId -> true, this, deletions, features::isOn);
     }
 
-    private ConsumeService createConsumeService() {
+    private ConsumeService createConsumeService(ReplicatedState state) {
         return new ConsumeService(
                 new ConsumeService.Dependencies(
                         raft,
@@ -174,15 +178,10 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         loop,
                         responseBudget,
                         memory,
-                        feature -> switch (feature) {
-                            case DELIVERY_ATTEMPTS, CONSUMER_BACKOFF -> deliveryAttemptsLimited;
-                            case ACK_TIMEOUT -> ackTimeoutsEnabled;
-                            case RETAINED_FILTERS, CONSUMER_RECORDS -> false;
-                            default -> true;
-                        },
+                        features::isOn,
                         java.time.Duration.ofDays(3),
                         loop),
-                TestCollaborators.of(ReplicatedState.of(new InMemoryStateStore())),
+                TestCollaborators.of(state),
                 config,
                 this,
                 loop);

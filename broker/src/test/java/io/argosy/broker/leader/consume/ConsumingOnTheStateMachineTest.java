@@ -29,8 +29,6 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews;
@@ -124,7 +122,6 @@ class ConsumingOnTheStateMachineTest {
 
     @Test
     void outputIsStoredAtomicallyWithTheAckOfItsInput() {
-        replica.propose(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         replica.propose(new CreateTopic(1, "topic", 1, Duration.ofDays(3)));
         replica.propose(new CreateTopic(1, "bills", 2, Duration.ofDays(3)));
         replica.propose(new CreateTopic(1, "parcels", 1, Duration.ofDays(3)));
@@ -189,7 +186,7 @@ class ConsumingOnTheStateMachineTest {
                             workers,
                             new ByteBudget(64 << 20, Integer.MAX_VALUE),
                             new LeaderMemoryBudget(64 << 20),
-                            feature -> true,
+                            state.features()::isOn,
                             Duration.ofDays(3),
                             InstantSource.system()),
                     TestCollaborators.of(state),

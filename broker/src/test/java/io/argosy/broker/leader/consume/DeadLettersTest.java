@@ -20,6 +20,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Code;
@@ -160,7 +161,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     /** An older replica could not read the entry. */
     @Test
     void failureReasonsAreNotLoggedBelowTheFeatureLevel() {
-        failureReasonsEnabled = false;
+        leader.startAtLevel(Feature.FAILURE_REASONS.level() - 1);
         setRetryPolicy(1);
         publish(1);
 
@@ -261,7 +262,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void attemptsAreUnlimitedBelowTheFeatureLevel() {
-        deliveryAttemptsLimited = false;
+        leader.startAtLevel(Feature.DELIVERY_ATTEMPTS.level() - 1);
         setRetryPolicy(1);
         publish(1);
         for (int attempt = 0; attempt < 20; attempt++) {

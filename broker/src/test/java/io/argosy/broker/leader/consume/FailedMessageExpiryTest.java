@@ -10,6 +10,7 @@ import io.argosy.broker.BrokerFixtures;
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
+import io.argosy.broker.leader.retention.AtEachRetentionLevel;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.TrimFixture;
@@ -18,7 +19,6 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
@@ -61,6 +61,14 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         }
     }
 
+    /** From level 16 on, a full log spares a small backlog, so only its age deletes it. */
+    private void endProtectionOf(String topic) {
+        if (leader.features.isOn(Feature.RESERVES)) {
+            var settings = BrokerFixtures.retentionSettings(Optional.empty(), Optional.of(Duration.ofMillis(500)));
+            leader.commit(new ConfigureTopic(loop.millis(), topic, settings));
+        }
+    }
+
     private void runRetention() {
         retention.check();
         loop.runUntilIdle();
@@ -76,14 +84,16 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         return leader.queues.minOffset(1, 1);
     }
 
-    @Test
-    void failedMessageIsDeadLetteredOnceBeforeRetentionDeletesIt() {
+    @AtEachRetentionLevel
+    void failedMessageIsDeadLetteredOnceBeforeRetentionDeletesIt(int level) {
+        leader.startAtLevel(level);
         publish(10);
         List<Message> messages = receive(false).messages();
         assertThat(messages).hasSize(10);
         acknowledge(messages.get(3));
         publish(5);
         advanceTime(11);
+        endProtectionOf("orders");
         fillLog();
 
         for (int i = 0; i < 5; i++) {
@@ -106,7 +116,6 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void failedMessageIsDeadLetteredBeforeItsStartOffsetPassesIt(boolean moved) {
-        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.HISTORY_FILES.level()));
         publish(3);
         acknowledge(receive(false).messages().get(1));
         advanceTime(11);
@@ -123,9 +132,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {20, 21})
+    @ValueSource(ints = {20, Feature.LEVEL_SUPPORTED})
     void unackedMessagesOfAProtectedTopicSurviveRetentionAndAreRedelivered(int level) {
-        leader.commit(new RaiseFeatureLevel(loop.millis(), level));
+        leader.startAtLevel(level);
         publish(10);
         assertThat(receive(false).messages()).hasSize(10);
         advanceTime(11);
@@ -142,8 +151,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     /** Consumers that have left send no receives, so their last attempts end only when the leader checks them. */
-    @Test
-    void newLeaderDeadLettersExpiringMessagesWithoutAReceive() {
+    @AtEachRetentionLevel
+    void newLeaderDeadLettersExpiringMessagesWithoutAReceive(int level) {
+        leader.startAtLevel(level);
         publish(10);
         setRetryPolicy(1);
         receive(false);
@@ -151,6 +161,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         failOver();
         retention = retention();
         advanceTime(11);
+        endProtectionOf("orders");
         fillLog();
 
         runRetention();
@@ -162,11 +173,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .isEmpty();
     }
 
-    @Test
-    void newLeaderResumesAnInterruptedMoveToTheDlq() {
+    @AtEachRetentionLevel
+    void newLeaderResumesAnInterruptedMoveToTheDlq(int level) {
+        leader.startAtLevel(level);
         publish(10);
         receive(false);
         advanceTime(11);
+        endProtectionOf("orders");
         fillLog();
         leader.raft.pauseCommits();
         retention.check();
@@ -185,11 +198,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .isEmpty();
     }
 
-    @Test
-    void consumerCanStillAckAMessageThatExpiredInFlight() {
+    @AtEachRetentionLevel
+    void consumerCanStillAckAMessageThatExpiredInFlight(int level) {
+        leader.startAtLevel(level);
         publish(1);
         Message message = receive(false).messages().get(0);
         advanceTime(1);
+        endProtectionOf("orders");
         fillLog();
         runRetention();
 
@@ -198,11 +213,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(deadLetterIds()).containsExactly("M0");
     }
 
-    @Test
-    void messageIsDeadLetteredDespiteAConcurrentLeaseExtension() {
+    @AtEachRetentionLevel
+    void messageIsDeadLetteredDespiteAConcurrentLeaseExtension(int level) {
+        leader.startAtLevel(level);
         publish(1);
         Message message = receive(false).messages().get(0);
         advanceTime(1);
+        endProtectionOf("orders");
         fillLog();
         leader.raft.pauseCommits();
         retention.check();
@@ -216,11 +233,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(receive(false).hasResponse()).isFalse();
     }
 
-    @Test
-    void trimDoesNotWaitForever() {
+    @AtEachRetentionLevel
+    void trimDoesNotWaitForever(int level) {
+        leader.startAtLevel(level);
         publish(3);
         receive(false);
         advanceTime(11);
+        endProtectionOf("orders");
         fillLog();
         leader.raft.pauseCommits();
         runRetention();
@@ -234,8 +253,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(minOffset()).isEqualTo(3);
     }
 
-    @Test
-    void shortTopicRetentionAlsoDeadLettersFailedMessages() {
+    @AtEachRetentionLevel
+    void shortTopicRetentionAlsoDeadLettersFailedMessages(int level) {
+        leader.startAtLevel(level);
         leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
         leader.commit(new CreateTopic(loop.millis(), "archive", 1, Duration.ofDays(3)));
         publish(4);
@@ -249,8 +269,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1", "M2", "M3");
     }
 
-    @Test
-    void retentionAlsoDeletesDeadLetters() {
+    @AtEachRetentionLevel
+    void retentionAlsoDeletesDeadLetters(int level) {
+        leader.startAtLevel(level);
         setRetryPolicy(1);
         publish(1);
         receive(false);
@@ -260,6 +281,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         Sink sink = receiveFrom(DLQ_TOPIC, client("grpc-java"), request);
         assertThat(sink.messages()).hasSize(1);
         advanceTime(1);
+        endProtectionOf(DLQ_TOPIC);
         fillLog();
 
         for (int i = 0; i < 5; i++) {
@@ -270,13 +292,15 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(leader.topics.topic("%DLQ%readers")).isEmpty();
     }
 
-    @Test
-    void pausingAGroupDoesNotPreventRetentionDeletion() {
+    @AtEachRetentionLevel
+    void pausingAGroupDoesNotPreventRetentionDeletion(int level) {
+        leader.startAtLevel(level);
         publish(2);
         receive(false);
         advanceTime(11);
         leader.commit(new ConfigureConsumerGroup(
                 1, "g", TestSettings.pausedUntil(loop.millis() + 3_600_000, "a bad release")));
+        endProtectionOf("orders");
         fillLog();
 
         runRetention();
@@ -293,11 +317,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .build());
     }
 
-    @Test
-    void messagesAreDeadLetteredEvenWhileAFullLogRejectsSends() {
+    @AtEachRetentionLevel
+    void messagesAreDeadLetteredEvenWhileAFullLogRejectsSends(int level) {
+        leader.startAtLevel(level);
         publish(2);
         receive(false);
         advanceTime(11);
+        endProtectionOf("orders");
         fillLogToPercent(91);
 
         runRetention();
@@ -307,11 +333,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
-    @Test
-    void messagesAreReportedAsLostIfTheLogIsTooFullForDeadLettering() {
+    @AtEachRetentionLevel
+    void messagesAreReportedAsLostIfTheLogIsTooFullForDeadLettering(int level) {
+        leader.startAtLevel(level);
         publish(2);
         receive(false);
         advanceTime(11);
+        endProtectionOf("orders");
         fillLogToPercent(96);
         Logger logger = (Logger) LoggerFactory.getLogger(RetentionDeadLetterJob.class);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
@@ -345,7 +373,6 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
     @Test
     void messageExpiringDuringTrimPreparationIsKeptUntilTheNextTrim() {
-        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
         publish(1);
         receive(false);
@@ -363,7 +390,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
     @Test
     void nothingIsDeadLetteredBelowTheFeatureLevel() {
-        deliveryAttemptsLimited = false;
+        leader.startAtLevel(Feature.DELIVERY_ATTEMPTS.level() - 1);
         publish(2);
         receive(false);
         advanceTime(11);
@@ -373,5 +400,21 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
         assertThat(minOffset()).isEqualTo(2);
         assertThat(deadLetters()).isEmpty();
+    }
+
+    @AtEachRetentionLevel
+    void failedMessagesOfTheTopicThatFillsTheLogAreDeadLettered(int level) {
+        leader.startAtLevel(level);
+        publish(2);
+        receive(false);
+        advanceTime(11);
+        while (leader.raft.status().logBytes() < LOG_BYTES_MAX * 4 / 5) {
+            publish(10);
+        }
+
+        runRetention();
+
+        assertThat(minOffset()).isGreaterThan(2);
+        assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 }

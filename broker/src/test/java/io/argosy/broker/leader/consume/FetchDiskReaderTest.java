@@ -7,8 +7,6 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.LogIndexLruCache;
@@ -35,7 +33,6 @@ class FetchDiskReaderTest {
 
     @BeforeEach
     void createTopic() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.MULTI_QUEUE_ENTRIES.level()));
         leader.commit(new CreateTopic(1, "orders", 2, Duration.ofDays(1)));
     }
 

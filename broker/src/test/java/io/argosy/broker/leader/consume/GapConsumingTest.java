@@ -14,9 +14,7 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.history.GapFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.proto.v2.Code;
@@ -58,7 +56,6 @@ class GapConsumingTest extends ConsumerGroupFixture {
     private void createTopic(Reader used) {
         reader = used;
         leader.nowMillis.set(loop.millis());
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         TopicType type = reader == Reader.FIFO ? TopicType.FIFO : TopicType.NORMAL;
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         filters = Optional.of(Set.of());

@@ -17,8 +17,6 @@ import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.group.kafka.GroupCoordinator;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Protocol;
@@ -45,7 +43,6 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
     GroupCoordinator coordinator;
 
     GroupCoordinatorFixture() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         publish(10);
         startCoordinator();
     }

@@ -15,15 +15,14 @@ import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
 import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MarkRestored;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -189,11 +188,11 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
     @Test
     void messagesDeletedBeforeTheSubscriptionAreNotCountedAsLost() {
         publish(0, 4);
-        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
         stabilize(a);
         a.commit(-2);
         publish(0, 1);
-        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
         assertThat(leader.groupTable.group("g").orElseThrow().queues())
                 .extracting(queue -> queue.deletedUnreadCount())
                 .containsExactly(1L, 0L);
@@ -298,7 +297,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         a.commit(10);
         failOver();
         publish(0, 2);
-        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
         publish(0, 1);
         QueueName queue = new QueueName("orders", 0);
         Reply<Offsets> lookup =
@@ -345,7 +344,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         if (fromEarliest) {
             a.commit(Map.of(new QueueName("orders", 0), at(3), QUEUE, at(3)));
         }
-        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
 
         for (int i = 0; i < 2; i++) {
             assertThat(leader.groupTable.group("g").orElseThrow().queues())
@@ -359,7 +358,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
     void nameThatOnlyKafkaAllowsNeedsItsFeatureLevelAndSurvivesAFailover() {
         a.group = "shop/订单: $1 " + "x".repeat(200);
         LeaderFixture older = new LeaderFixture(new InMemoryStateStore());
-        older.commit(new RaiseFeatureLevel(1, Feature.KAFKA_GROUP_NAMES.level() - 1));
+        older.startAtLevel(Feature.KAFKA_GROUP_NAMES.level() - 1);
         assertThat(older.features.unsupportedGroupNameReason(a.group)).isPresent();
         assertThat(older.features.unsupportedGroupNameReason("shop.billing")).isEmpty();
 

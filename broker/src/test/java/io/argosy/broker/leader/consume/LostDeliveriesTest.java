@@ -11,6 +11,7 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -148,13 +149,13 @@ class LostDeliveriesTest extends ConsumerGroupFixture {
     /** Replicas of two releases announce different assignments, and the older ones do not record the change. */
     @Test
     void cacheThatWasReplacedUnnoticedDuringAnUpgradeProvesNothing() {
-        featureLevel = 20;
+        leader.startAtLevel(Feature.LEASE_ASSIGNMENTS.level() - 1);
         deliver("a1");
         failReplica(true);
         replaceAssignments(broker);
         assertThat(consumeFor(6)).isEmpty();
 
-        featureLevel = 21;
+        leader.raiseLevel(Feature.LEVEL_SUPPORTED);
         assertThat(consumeFor(6)).isEmpty();
     }
 

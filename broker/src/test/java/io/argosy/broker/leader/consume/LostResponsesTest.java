@@ -195,7 +195,6 @@ class LostResponsesTest {
 
     @Test
     void newLeaderCountsNoAttemptForPossiblyLostDeliveries() {
-        f.deliveryAttemptsLimited = true;
         f.publish(0, 1);
         f.call("c1", pushRequest("g"));
         f.disconnectClient("c1");

@@ -10,12 +10,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
@@ -215,7 +215,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         long upToIndex = leader.raft.entries().size();
         send("a", 1);
         Message first = receive(true).messages().get(0);
-        leader.commit(new TrimLog(loop.millis(), upToIndex));
+        TrimFixture.deleteUpTo(leader, upToIndex);
         assertThat(leader.queues.minOffset(1, 0)).isEqualTo(1);
         Sink next = receive(true);
         assertThat(next.hasResponse()).isFalse();

@@ -21,6 +21,7 @@ import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
@@ -530,7 +531,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     @Test
     void messagesForOfflineConsumersAreSkippedWhileFilterPersistenceIsDisabled() {
-        filterPersistenceEnabled = false;
+        leader.startAtLevel(Feature.RETAINED_FILTERS.level() - 1);
         createTopic(TopicType.NORMAL);
         subscribeBothThenDisconnectTagB();
         send("b2", "b", "");

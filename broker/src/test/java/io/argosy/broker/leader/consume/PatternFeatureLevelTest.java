@@ -7,7 +7,6 @@ import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -40,7 +39,7 @@ class PatternFeatureLevelTest extends ConsumerGroupFixture {
 
     @Test
     void patternIsRejectedAndNotStoredUntilTheLevelIsRaised() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.TAG_PATTERNS.level() - 1));
+        leader.startAtLevel(Feature.TAG_PATTERNS.level() - 1);
         leader.commit(
                 new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.NORMAL));
         advanceTime(60);
@@ -52,7 +51,7 @@ class PatternFeatureLevelTest extends ConsumerGroupFixture {
         assertThat(registry.invalidFilters("g")).singleElement().asString().contains("needs feature level 18");
         assertThat(leader.groupTable.retainedFilters("g", 1)).isEmpty();
 
-        leader.commit(new RaiseFeatureLevel(1, Feature.TAG_PATTERNS.level()));
+        leader.raiseLevel(Feature.TAG_PATTERNS.level());
         receiveByPattern();
         advanceTime(4);
 

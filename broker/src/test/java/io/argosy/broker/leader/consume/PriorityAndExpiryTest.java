@@ -16,9 +16,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ExpiredCounts;
 import io.argosy.proto.v1.RangeReceiveResponse;
@@ -55,7 +53,6 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
 
     private void createTopic(TopicType ofType) {
         type = ofType;
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 3, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
@@ -65,10 +66,10 @@ class PushLeasesTest {
 
     @Test
     void onlyPreUpgradeGroupsKeepTheThreeHourAckTimeout() {
-        f.ackTimeoutsEnabled = false;
+        f.setFeatureLevel(Feature.ACK_TIMEOUT.level() - 1);
         f.call("c1", pushRequest("g")).cancel();
         f.advanceTime(100);
-        f.ackTimeoutsEnabled = true;
+        f.setFeatureLevel(Feature.LEVEL_SUPPORTED);
         f.call("c1", pushRequest("new")).cancel();
         f.advanceTime(100);
         f.restart();
@@ -83,7 +84,7 @@ class PushLeasesTest {
     /** The next leader may be a replica that cannot renew. */
     @Test
     void belowTheFeatureLevelARenewingConsumerGetsALongLease() {
-        f.ackTimeoutsEnabled = false;
+        f.setFeatureLevel(Feature.ACK_TIMEOUT.level() - 1);
         Sink got = deliverOne(renewableRequest());
 
         assertThat(f.renew("c1", got.handle(0)).getStatus().getCode()).isEqualTo(Code.UNSUPPORTED);

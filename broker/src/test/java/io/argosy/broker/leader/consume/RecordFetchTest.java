@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.raft.RaftNode.NotLeaderException;
@@ -131,6 +132,7 @@ class RecordFetchTest {
 
     @Test
     void savedMessagesAreFollowedByThoseInTheLog() {
+        broker.leader.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         broker.publish(batch("a", "b"), 1, 0);
         broker.publishMessages("c");
         broker.saveAndTrim();

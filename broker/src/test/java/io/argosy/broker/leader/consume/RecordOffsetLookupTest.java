@@ -3,6 +3,8 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecordReader.Target;
+import io.argosy.broker.leader.retention.TrimFixture;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.records.RecordCodec;
@@ -19,6 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordOffsetLookupTest {
     private static final String NONE = "-1@-1";
@@ -39,14 +43,20 @@ class RecordOffsetLookupTest {
         return broker.find(target, 0).outcome();
     }
 
-    @Test
-    void searchByTimeFindsTheRecordInsideItsBatchOrNone() {
+    @ParameterizedTest
+    @ValueSource(ints = {20, Feature.LEVEL_SUPPORTED})
+    void searchByTimeFindsTheRecordInsideItsBatchOrNone(int level) {
+        broker.leader.startAtLevel(level);
         broker.publish(timed(2, 4, 6, 6).codec(RecordCodec.GZIP), 1, 0);
         List<String> expected = List.of("0@2", "0@2", "1@4", "1@4", "2@6", "2@6", NONE);
 
         assertThat(LongStream.rangeClosed(1, 7).mapToObj(this::at)).isEqualTo(expected);
         assertThat(find(Target.HIGHEST_TIME)).isEqualTo("2@6");
-        broker.saveAndTrim();
+        if (broker.leader.features.isOn(Feature.HISTORY_FILES)) {
+            TrimFixture.moveAndTrimWholeLog(broker.leader);
+        } else {
+            broker.saveAndTrim();
+        }
         assertThat(LongStream.rangeClosed(1, 7).mapToObj(this::at)).isEqualTo(expected);
     }
 

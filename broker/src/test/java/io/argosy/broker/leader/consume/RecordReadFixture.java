@@ -19,13 +19,11 @@ import io.argosy.broker.api.RecordReader.Target;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.SaveMessages;
-import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -84,12 +82,11 @@ final class RecordReadFixture {
 
     RecordReadFixture() {
         this(newLeader());
-        createTopic();
     }
 
     private static LeaderFixture newLeader() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        createTopic(leader);
         return leader;
     }
 
@@ -116,6 +113,10 @@ final class RecordReadFixture {
     }
 
     void createTopic() {
+        createTopic(leader);
+    }
+
+    private static void createTopic(LeaderFixture leader) {
         leader.commit(new CreateTopic(1, "orders", 100, Duration.ofDays(1)));
     }
 
@@ -162,7 +163,7 @@ final class RecordReadFixture {
         return leader.commit(batch.build());
     }
 
-    /** Saves all messages of queue 0, and trims their log entries. */
+    /** Saves all messages of queue 0 as levels 16 to 20 do, and trims their log entries. */
     void saveAndTrim() {
         var ranges = leader.queues.locate(TOPIC_ID, 0, 0, Integer.MAX_VALUE);
         var rows = ranges.stream()
@@ -183,7 +184,7 @@ final class RecordReadFixture {
     }
 
     void trim(long upToIndex) {
-        leader.commit(new TrimLog(nowMillis, upToIndex));
+        TrimFixture.deleteUpTo(leader, upToIndex);
     }
 
     void advance(Duration time) {

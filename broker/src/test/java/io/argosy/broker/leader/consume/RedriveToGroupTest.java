@@ -20,9 +20,7 @@ import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
@@ -53,7 +51,6 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     private void redriveTwoDeadLetters(TopicType topicType) {
         type = topicType;
         filters = Optional.of(Set.of());
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         send("a");
         send("b");
@@ -164,7 +161,6 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     @Test
     void redrivenMessagesDoNotDelayDeliveryToAnotherGroupInBackoff() {
         filters = Optional.of(Set.of());
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         List.of("a", "b", "c", "d", "e", "f").forEach(this::send);
         setRetryPolicy(1);

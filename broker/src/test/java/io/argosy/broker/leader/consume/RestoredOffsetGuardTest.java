@@ -15,8 +15,6 @@ import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.state.command.MarkRestored;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.wire.route.HistoryTerms;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +33,6 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     @BeforeEach
     void restoreAndSend() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         publish(3);
         restore();
         publish(10);

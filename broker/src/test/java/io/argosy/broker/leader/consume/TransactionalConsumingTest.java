@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.api.RecordReader;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.transaction.TransactionCommand.Claim;
 import io.argosy.broker.state.transaction.TransactionFixture;
 import io.argosy.proto.v2.FilterExpression;
@@ -27,7 +25,6 @@ class TransactionalConsumingTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @CsvSource({"TAG, *", "SQL, missing IS NULL"})
     void waitingReceiveGetsOnlyCommittedRecordsAndTheLagReachesZero(FilterType type, String expression) {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
         filters = Optional.of(Set.of());
         var request = ConsumingFixture.receiveRequest("g")

@@ -13,9 +13,7 @@ import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueReader;
@@ -51,7 +49,6 @@ class UnreadableHistoryFileTest extends ConsumerGroupFixture {
     /** Stores two messages in each of three files, and removes the second file. */
     private RemovedFile storeMessagesAndRemoveAFile(Reader reader) throws IOException {
         leader.nowMillis.set(loop.millis());
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         TopicType type = reader == Reader.FIFO ? TopicType.FIFO : TopicType.NORMAL;
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         for (int i = 0; i < 6; i++) {

@@ -26,7 +26,6 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MergeDirectory;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TopicSettings;
@@ -363,10 +362,11 @@ final class ClusterMetadataServiceTest {
 
     @Test
     void pinNeedsTheLeaderTheFeatureLevelAndATopicOfOneBrokerGroup() {
+        replica.startAtLevel(Feature.KAFKA_PROTOCOL.level() - 1);
         assertThat(use("t")).isFalse();
         leadership.becomeLeader(6, 1);
         assertThat(service.ensurePinned(CALLER, "t").map(BrokerError::code)).contains(ErrorCode.UNSUPPORTED);
-        lead();
+        replica.raiseLevel(Feature.LEVEL_SUPPORTED);
         assertThat(service.ensurePinned(CALLER, "missing")).isEmpty();
         create("spread");
         hostOnPeer("spread", false);
@@ -404,7 +404,6 @@ final class ClusterMetadataServiceTest {
 
     /** Gives a second broker group the topic, and lets a client use it here. */
     private void hostOnPeer(String topic, boolean pinned) {
-        replica.commit(new RaiseFeatureLevel(1, Feature.KAFKA_BROKER_GROUPS.level()));
         routes = List.of(new BrokerGroup(
                 "g2",
                 Optional.of(new UUID(2, 0)),
@@ -434,7 +433,6 @@ final class ClusterMetadataServiceTest {
 
     private void lead() {
         leadership.becomeLeader(6, 1);
-        replica.commit(new RaiseFeatureLevel(1, Feature.KAFKA_PROTOCOL.level()));
     }
 
     private void create(String topic) {

@@ -3,11 +3,11 @@ package io.argosy.broker.leader.publish;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
@@ -75,7 +75,7 @@ final class ChosenIdSendTest extends SendFixture {
         offsetOf("n", "a");
         setPolicy(Duration.ZERO, Duration.ofHours(1));
         offsetOf("n", "b");
-        leader.commit(new TrimLog(now(), Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
         leader.commit(new MarkRestored(now(), 1000, Optional.empty()));
         restart();
 

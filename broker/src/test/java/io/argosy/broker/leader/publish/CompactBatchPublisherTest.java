@@ -15,6 +15,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -198,6 +199,7 @@ class CompactBatchPublisherTest {
         List<LogEntry> log;
         try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             LeaderFixture first = new LeaderFixture(store);
+            first.raiseLevel(Feature.LEVEL_SUPPORTED);
             publish(first, batch(1, 0, 1, "flushed"));
             first.machine.flush();
             publish(first, batch(2, 0, 1, "replayed"));

@@ -15,7 +15,6 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
@@ -125,7 +124,7 @@ final class MessageGroupBatchesTest {
         assertThat(MessageGroupPartitioner.fifoQueueCountOf(sendUnbatched(GROUP)))
                 .isZero();
         assertThat(publish(batch(1, 1, GROUP)).error()).isPresent();
-        assertThat(leader.raft.entries()).hasSize(3);
+        assertThat(leader.raft.entries()).hasSize(2);
     }
 
     @Test
@@ -141,12 +140,12 @@ final class MessageGroupBatchesTest {
         assertThat(errorCodeOf(publish(batch(1, 1, GROUP, "")))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
         assertThat(errorCodeOf(publish(batch(1, 1, "g".repeat(64))))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(errorCodeOf(publish(batch(1, 1, many)))).isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
-        assertThat(leader.raft.entries()).hasSize(2);
+        assertThat(leader.raft.entries()).hasSize(1);
     }
 
     private static LeaderFixture leaderAtFeatureLevel(int level) {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-        leader.commit(new RaiseFeatureLevel(1, level));
+        leader.startAtLevel(level);
         leader.commit(new CreateTopic(1, "steps", 2, Duration.ofHours(1), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         return leader;
     }

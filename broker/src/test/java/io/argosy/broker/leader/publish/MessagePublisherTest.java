@@ -415,11 +415,7 @@ class MessagePublisherTest {
                         "DELAY with a lite topic",
                         editProperties(system -> system.setLiteTopic("l")
                                 .setDeliveryTimestamp(system.getBornTimestamp())
-                                .setMessageType(MessageType.DELAY))),
-                validationCase(
-                        Code.UNSUPPORTED,
-                        "PRIORITY",
-                        editProperties(system -> system.setPriority(1).setMessageType(MessageType.PRIORITY))));
+                                .setMessageType(MessageType.DELAY))));
     }
 
     @Test

@@ -13,7 +13,6 @@ import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -49,11 +48,11 @@ class MultiQueueEntriesTest {
     private static final int QUEUES = 16;
     private static final Path GOLDEN_DATA_PATH = Path.of("src/test/resources/golden/level-14/multi-queue-entries.txt");
 
-    private LeaderFixture leader = leaderAtFeatureLevel(Feature.MULTI_QUEUE_ENTRIES.level());
+    private LeaderFixture leader = leaderAtFeatureLevel(Feature.LEVEL_SUPPORTED);
 
     private static LeaderFixture leaderAtFeatureLevel(int level) {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-        leader.commit(new RaiseFeatureLevel(1, level));
+        leader.startAtLevel(level);
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofDays(1)));
         return leader;
     }

@@ -82,7 +82,7 @@ final class PrioritySendTest extends SendFixture {
                 .isEqualTo(ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
         assertThat(errorOf(CompactBatches.sealToBytes(mixed, 1, 0, 1))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
         assertThat(errorOf(CompactBatches.sealToBytes(delayed, 1, 0, 1))).isEqualTo(ErrorCode.UNSUPPORTED);
-        assertThat(leader.raft.entries()).hasSize(2);
+        assertThat(leader.raft.entries()).hasSize(1);
     }
 
     @Test

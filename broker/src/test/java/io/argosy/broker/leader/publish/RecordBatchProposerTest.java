@@ -15,6 +15,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.metadata.LocalMetadataLeader;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -22,7 +23,6 @@ import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
@@ -111,7 +111,7 @@ class RecordBatchProposerTest extends SendFixture {
     @Test
     void producerIsKnownAfterATrimARestartAndASnapshot(@TempDir Path directory) throws IOException {
         send(sequenced(0));
-        leader.commit(new TrimLog(now(), Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
         restart();
         assertThat(send(sequenced(0))).isEqualTo("DUPLICATE 0");
         assertThat(((Outcome.Done<Result>) outcomes.get(0)).result().minOffset())

@@ -13,9 +13,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.StorePendingMessages;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
@@ -41,7 +39,6 @@ final class SendBatcherTest {
 
     @BeforeEach
     void stallLog() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofHours(1)));
         leader.raft.pauseCommits();
     }
@@ -260,10 +257,10 @@ final class SendBatcherTest {
                 .toList();
     }
 
-    /** Of those after the level and the topic. */
+    /** Of those after the topic. */
     private List<Integer> messagesPerEntry() {
         return leader.raft.entries().stream()
-                .skip(2)
+                .skip(1)
                 .map(LogEntry::payload)
                 .map(payload -> Command.kindOf(payload) == Command.Kind.HOLD
                         ? StorePendingMessages.decode(payload).messages().count()

@@ -15,7 +15,6 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -44,7 +43,7 @@ abstract class SendFixture {
 
     static LeaderFixture leaderAt(int level, TopicType type) {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-        leader.commit(new RaiseFeatureLevel(1, level));
+        leader.startAtLevel(level);
         leader.commit(new CreateTopic(1, "t", 3, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         return leader;
     }

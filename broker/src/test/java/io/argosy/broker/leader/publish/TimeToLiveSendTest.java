@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.message.TtlPropertyReader;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
@@ -104,7 +105,7 @@ final class TimeToLiveSendTest extends SendFixture {
     @Test
     void timeOfADelayedOrTransactionalMessageCountsFromItsRelease() {
         codeOf(withTtl(delayed("a"), "5"));
-        var due = new ConditionalEnqueue.PendingDue(List.of(PendingMessage.ticket(3, 0)));
+        var due = new ConditionalEnqueue.PendingDue(List.of(PendingMessage.ticket(2, 0)));
         PublishBatch single = StorePendingMessages.decode(lastPayload()).messages();
         CompactBatchBuilder halves = builder("7", "");
         halves.setDueTime(CompactBatch.HALF_MESSAGE_DUE_TIME);
@@ -115,17 +116,18 @@ final class TimeToLiveSendTest extends SendFixture {
         leader.nowMillis.addAndGet(60_000);
         setPolicy(Duration.ofSeconds(1), Duration.ZERO);
         leader.commit(new ConditionalEnqueue(now(), due, single));
-        leader.commit(new ReleasePendingBatch(now(), PendingMessage.ticket(4, 0), compact));
+        leader.commit(new ReleasePendingBatch(now(), PendingMessage.ticket(3, 0), compact));
 
         assertThat(deadlinesFrom(0)).containsExactly(now() + 5, now() + 7, now() + 1000);
     }
 
     @Test
     void deadlineOfASavedMessageSurvivesATrimAndARestore() {
+        leader.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         codeOf(withTtl(propertiesWithId("a"), "5"));
         var row = new SaveMessages.Row(1, new MessagePayload(lastPayload(), 0));
         long index = leader.commit(
-                new SaveMessages(now() + 1, List.of(new SaveMessages.QueuePart(TOPIC_ID, 0, 0, 3, 4, List.of(row)))));
+                new SaveMessages(now() + 1, List.of(new SaveMessages.QueuePart(TOPIC_ID, 0, 0, 2, 3, List.of(row)))));
         leader.commit(new TrimLog(now() + 2, index));
         leader.commit(new MarkRestored(now() + 3, 1000, Optional.empty()));
         restart();

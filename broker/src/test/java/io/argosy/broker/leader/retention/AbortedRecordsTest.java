@@ -8,7 +8,6 @@ import io.argosy.broker.BrokerFixtures;
 import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.HeldBackRanges;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -27,7 +26,6 @@ class AbortedRecordsTest extends HistoryFixture {
     private final TransactionFixture steps = new TransactionFixture(() -> leader);
 
     private void createTopic(CleanupPolicy cleanup) {
-        raiseLevel(Feature.HISTORY_FILES);
         leader.commit(BrokerFixtures.compactedTopic(
                 now(), "table", 1, CompactionPolicy.of(cleanup, 0, 0, cleanup.compacts() ? 1 : Long.MAX_VALUE, 0.5)));
     }
@@ -110,7 +108,6 @@ class AbortedRecordsTest extends HistoryFixture {
 
     @Test
     void abortedEndOfACompactedQueueIsNotFoundAfterItsRowIsGone() {
-        raiseLevel(Feature.HISTORY_FILES);
         leader.commit(BrokerFixtures.compactedTopic(
                 now(), "table", 2, CompactionPolicy.of(CleanupPolicy.COMPACT, 0, 0, 1, 0.5)));
         steps.run(false, "aborted");

@@ -12,7 +12,6 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicSettings;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -51,7 +50,6 @@ class CompactionTest extends HistoryFixture {
     private RecordCodec codec = RecordCodec.NONE;
 
     private void createTopic(int queues, CleanupPolicy cleanup, Duration minLag, long maxLagMillis) {
-        raiseLevel(Feature.HISTORY_FILES);
         leader.commit(BrokerFixtures.compactedTopic(
                 now(),
                 "table",

@@ -7,7 +7,6 @@ import io.argosy.broker.leader.history.HistoryFetcher;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftMember;
@@ -41,7 +40,6 @@ class HistoryFetcherTest extends HistoryFixture {
     private final HistoryFileName small;
 
     HistoryFetcherTest() {
-        raiseLevel(Feature.HISTORY_FILES);
         ledger = createTopic("ledger", 1, FOREVER);
         for (int messages : List.of(300, 5)) {
             store(ledger, messages);

@@ -9,9 +9,7 @@ import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -55,10 +53,6 @@ abstract class HistoryFixture {
 
     long now() {
         return leader.nowMillis.get();
-    }
-
-    void raiseLevel(Feature feature) {
-        leader.commit(new RaiseFeatureLevel(now(), feature.level()));
     }
 
     int createTopic(String name, int queues, Duration period) {

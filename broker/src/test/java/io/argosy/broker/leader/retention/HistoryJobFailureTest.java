@@ -3,7 +3,6 @@ package io.argosy.broker.leader.retention;
 import static io.argosy.broker.leader.retention.TrimFixture.moveAndTrimWholeLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.HistoryFile;
@@ -31,7 +30,6 @@ class HistoryJobFailureTest extends HistoryFixture {
 
     @BeforeEach
     void createTopics() {
-        raiseLevel(Feature.HISTORY_FILES);
         createTopic("ledger", 1, FOREVER);
         createTopic("scratch", 1, FOREVER);
     }

@@ -17,7 +17,7 @@ class HistoryMigrationTest extends HistoryFixture {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 3, 5, 7, 9, 12, 15})
     void savedMessagesMoveToFilesEvenIfTheLeaderFailsMeanwhile(int failingDiskOperation) {
-        raiseLevel(Feature.KAFKA_BROKER_GROUPS);
+        leader.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         int quiet = createTopic("quiet", 1, THREE_DAYS);
         int flood = createTopic("flood", 1, THREE_DAYS);
         store(quiet, 48);
@@ -30,7 +30,7 @@ class HistoryMigrationTest extends HistoryFixture {
         // Saved messages count against the limit only after the upgrade, which must not cut the flood.
         setLimit(LIMIT_BYTES * 11L / 10);
 
-        raiseLevel(Feature.HISTORY_FILES);
+        leader.raiseLevel(Feature.LEVEL_SUPPORTED);
         leader.disk.failNthOperation(failingDiskOperation);
         for (int i = 0; i < 6; i++) {
             restart();
@@ -50,7 +50,7 @@ class HistoryMigrationTest extends HistoryFixture {
 
     @Test
     void messagesThatExpiredInTheLogStayDeleted() {
-        raiseLevel(Feature.KAFKA_BROKER_GROUPS);
+        leader.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         int ledger = createTopic("ledger", 1, Duration.ofDays(30));
         int orders = createTopic("orders", 1, Duration.ofHours(1));
         store(ledger, 2);
@@ -58,7 +58,7 @@ class HistoryMigrationTest extends HistoryFixture {
         settleAfter(Duration.ofHours(2));
         TrimFixture.trim(leader, 1);
 
-        raiseLevel(Feature.HISTORY_FILES);
+        leader.raiseLevel(Feature.LEVEL_SUPPORTED);
         leader.nowMillis.addAndGet(-Duration.ofHours(2).toMillis());
         restart();
         settle();
@@ -70,11 +70,12 @@ class HistoryMigrationTest extends HistoryFixture {
 
     @Test
     void logFullOfMessagesWithoutSizesMakesRoomForNewOnes() {
+        leader.startAtLevel(Feature.LEVEL_FIRST);
         int old = createTopic("old", 1, THREE_DAYS);
         int flood = createTopic("flood", 1, THREE_DAYS);
         send(old, 73);
 
-        raiseLevel(Feature.HISTORY_FILES);
+        leader.raiseLevel(Feature.LEVEL_SUPPORTED);
         send(flood, 200);
 
         assertThat(messages(old)).hasSizeBetween(120, 200);

@@ -2,13 +2,11 @@ package io.argosy.broker.leader.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.raft.SegmentSummary;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** How far single checks plan to move the log, and which files they rewrite. */
@@ -16,11 +14,6 @@ class HistoryPlannerTest extends HistoryFixture {
 
     private static final int SEGMENT_BYTES = LIMIT_BYTES / 32;
     private static final int MESSAGES_PER_SEGMENT = SEGMENT_BYTES / MESSAGE_BYTES;
-
-    @BeforeEach
-    void enableHistoryFiles() {
-        raiseLevel(Feature.HISTORY_FILES);
-    }
 
     private RetentionCheck check(double usedRatio, long indexBySize) {
         long appliedIndex = leader.raft.status().appliedIndex();

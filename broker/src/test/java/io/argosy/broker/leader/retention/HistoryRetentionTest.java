@@ -12,7 +12,6 @@ import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicSettings;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -25,7 +24,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,11 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which messages the leader deletes, moves and rewrites from feature level 21 on. */
 class HistoryRetentionTest extends HistoryFixture {
-
-    @BeforeEach
-    void enableHistoryFiles() {
-        raiseLevel(Feature.HISTORY_FILES);
-    }
 
     private static TopicSettings retentionOf(Duration period) {
         return BrokerFixtures.retentionSettings(Optional.empty(), Optional.of(period));

@@ -19,7 +19,6 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
@@ -46,6 +45,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LogRetentionTest {
@@ -104,8 +104,9 @@ class LogRetentionTest {
         leader.nowMillis.addAndGet(time.toMillis());
     }
 
-    @Test
-    void expiredMessagesStayUntilTheyAreInTheBackup() {
+    @AtEachRetentionLevel
+    void expiredMessagesStayUntilTheyAreInTheBackup(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         BackupTimeline timeline = new BackupTimeline(new UUID(1, 1), new UUID(2, 2), 0);
@@ -126,8 +127,9 @@ class LogRetentionTest {
         assertThat(leader.state.backup().current().gaps()).isEmpty();
     }
 
-    @Test
-    void expiredMessagesAreDeleted() {
+    @AtEachRetentionLevel
+    void expiredMessagesAreDeleted(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
@@ -143,8 +145,9 @@ class LogRetentionTest {
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(10);
     }
 
-    @Test
-    void logGrowthTriggersTrimsBeforeAFastProducerIsRejected() {
+    @AtEachRetentionLevel
+    void logGrowthTriggersTrimsBeforeAFastProducerIsRejected(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         long logBytesMax = 400 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -166,8 +169,9 @@ class LogRetentionTest {
         assertThat(checks).as("not after every entry").isLessThan(1000);
     }
 
-    @Test
-    void sendsAreThrottledAndThenRejectedWhileNoRetentionCheckCanRun() {
+    @AtEachRetentionLevel
+    void sendsAreThrottledAndThenRejectedWhileNoRetentionCheckCanRun(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(400 * MESSAGE_BYTES);
         retention.check();
@@ -184,7 +188,6 @@ class LogRetentionTest {
 
     /** @return their tickets */
     private List<Long> storeHalfMessages(int entries) {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         List<Long> tickets = new ArrayList<>();
         for (int i = 0; i < entries; i++) {
             PublishBatch.Builder batch =
@@ -287,7 +290,6 @@ class LogRetentionTest {
     @Test
     void fullLogOfSmallCompactMessagesGetsShorterAndNeverOverflows() {
         createTopic("orders", Duration.ofHours(2));
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 20; i++) {
             storePendingBatch(200, 16, "host");
         }
@@ -309,7 +311,6 @@ class LogRetentionTest {
     @Test
     void compactPendingMessagesAreChargedAtTheirStateStoreSize() {
         createTopic("orders", Duration.ofHours(2));
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         storePendingBatch(200, 16, "host");
         long counted = leader.pendingTable.totals().bytes();
         long taken = pendingMessagesInLog().stream()
@@ -327,7 +328,6 @@ class LogRetentionTest {
     void onlyTheStillPendingMessagesOfABatchAreCopiedToTheStateStore() {
         createTopic("orders", Duration.ofHours(2));
         long now = leader.nowMillis.get();
-        leader.commit(new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED));
         long little = storePendingBatch(30, 16, "host");
         long much = storePendingBatch(30, 16, "host");
         LongStream.range(2, 30).forEach(i -> leader.commit(new CancelPendingMessage(now, little + i, 1)));
@@ -353,7 +353,6 @@ class LogRetentionTest {
     @Test
     void pendingMessagesAreCopiedToTheStateStoreInBoundedBatches() {
         createTopic("orders", Duration.ofHours(2));
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         storePendingBatch(30, 16, "h".repeat(100_000));
         storePendingBatch(30, 16, "h".repeat(100_000));
         storePendingBatch(400, 16, "h".repeat(100_000));
@@ -423,8 +422,9 @@ class LogRetentionTest {
         assertThat(leader.raft.status().lastIndex()).isEqualTo(last + 1);
     }
 
-    @Test
-    void segmentsAreDeletedOnlyOnceTheStateIsDurable() {
+    @AtEachRetentionLevel
+    void segmentsAreDeletedOnlyOnceTheStateIsDurable(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
@@ -439,8 +439,9 @@ class LogRetentionTest {
         assertThat(leader.raft.log().firstIndex()).isGreaterThan(6);
     }
 
-    @Test
-    void shortRetentionTopicExpiresMessagesWithoutTrimmingTheSharedLog() {
+    @AtEachRetentionLevel
+    void shortRetentionTopicExpiresMessagesWithoutTrimmingTheSharedLog(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         createTopic("archive", Duration.ofDays(2));
         LogRetention retention = retention(1 << 30);
@@ -453,8 +454,9 @@ class LogRetentionTest {
         assertThat(leader.queues.trimIndex()).isZero();
     }
 
-    @Test
-    void idleBrokerGroupIsNotTrimmed() {
+    @AtEachRetentionLevel
+    void idleBrokerGroupIsNotTrimmed(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(1);
@@ -467,8 +469,9 @@ class LogRetentionTest {
         assertThat(leader.raft.entries()).hasSize((int) before);
     }
 
-    @Test
-    void oldestMessagesAreDeletedWhenTheDiskFills() {
+    @AtEachRetentionLevel
+    void oldestMessagesAreDeletedWhenTheDiskFills(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         long logBytesMax = 100 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -484,8 +487,9 @@ class LogRetentionTest {
     }
 
     /** Who looks every few seconds would refuse messages of a fast producer in between. */
-    @Test
-    void logAtItsLimitIsRecheckedSoonAndTrimmedMinimally() {
+    @AtEachRetentionLevel
+    void logAtItsLimitIsRecheckedSoonAndTrimmedMinimally(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         long logBytesMax = 100 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -508,8 +512,9 @@ class LogRetentionTest {
     /**
      * Old batches of a megabyte, then messages that come one by one: half of the entries are nearly all of the bytes.
      */
-    @Test
-    void smallNewMessagesStayWhenLargeOldOnesGiveEnoughSpace() {
+    @AtEachRetentionLevel
+    void smallNewMessagesStayWhenLargeOldOnesGiveEnoughSpace(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         long logBytesMax = 100 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -526,8 +531,9 @@ class LogRetentionTest {
         assertThat(retention.isShortOfSpace()).isFalse();
     }
 
-    @Test
-    void oldestMessagesAreDeletedWhenOtherFilesFillTheDisk() {
+    @AtEachRetentionLevel
+    void oldestMessagesAreDeletedWhenOtherFilesFillTheDisk(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         AtomicLong freeBytes = new AtomicLong(1000 * MESSAGE_BYTES);
         LogRetention retention = retention((logBytes, spareBytes) -> logBytes + freeBytes.get());
@@ -542,8 +548,9 @@ class LogRetentionTest {
         assertThat(retention.gate().rejectionReason()).isEmpty();
     }
 
-    @Test
-    void sendsAreRejectedOnAFullDiskAndResumeOnceSpaceIsFreed() {
+    @AtEachRetentionLevel
+    void sendsAreRejectedOnAFullDiskAndResumeOnceSpaceIsFreed(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(95);
@@ -562,8 +569,9 @@ class LogRetentionTest {
         assertThat(leader.raft.status().diskFull()).isFalse();
     }
 
-    @Test
-    void followerProposesNothing() {
+    @AtEachRetentionLevel
+    void followerProposesNothing(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
@@ -578,8 +586,9 @@ class LogRetentionTest {
 
     // ---- what groups have not read ----
 
-    @Test
-    void unreadDeletionsAreReportedByGroupAndTopic() {
+    @AtEachRetentionLevel
+    void unreadDeletionsAreReportedByGroupAndTopic(int level) {
+        leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(10);
@@ -602,7 +611,8 @@ class LogRetentionTest {
     }
 
     @Test
-    void fullTopicThatRetainsUnreadMessagesRejectsSendsWhileOthersAccept() {
+    void fullTopicThatRetainsUnreadMessagesRejectsSendsWhileOthersAcceptBelowLevel16() {
+        leader.startAtLevel(Feature.RESERVES.level() - 1);
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
@@ -634,7 +644,8 @@ class LogRetentionTest {
     }
 
     @Test
-    void unusedGroupProtectsNoUnreadMessages() {
+    void unusedGroupProtectsNoUnreadMessagesBelowLevel16() {
+        leader.startAtLevel(Feature.RESERVES.level() - 1);
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
@@ -653,7 +664,8 @@ class LogRetentionTest {
 
     /** One log for all: a group that stands still may cost the other topics their room, but says so. */
     @Test
-    void fullLogErrorShowsTheCauseToProducersAndResourceNamesOnlyToOperators() {
+    void fullLogErrorShowsTheCauseToProducersAndResourceNamesOnlyToOperatorsBelowLevel16() {
+        leader.startAtLevel(Feature.RESERVES.level() - 1);
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
@@ -672,8 +684,9 @@ class LogRetentionTest {
                 .satisfies(full -> assertThat(full.reason()).contains("topic kept", "group slow"));
     }
 
-    @Test
-    void unreadMessagesAreNotKeptBeyondTheRetentionOfTheirTopic() {
+    @AtEachRetentionLevel
+    void unreadMessagesAreNotKeptBeyondTheRetentionOfTheirTopic(int level) {
+        leader.startAtLevel(level);
         createTopic("kept", Duration.ofHours(2));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
@@ -690,8 +703,9 @@ class LogRetentionTest {
         assertThat(leader.queues.trimIndex()).isGreaterThan(10);
     }
 
-    @Test
-    void queueThatAGroupNeverOpenedCountsAsUnread() {
+    @AtEachRetentionLevel
+    void queueThatAGroupNeverOpenedCountsAsUnread(int level) {
+        leader.startAtLevel(level);
         leader.commit(new CreateTopic(
                 leader.nowMillis.get(), "kept", 2, Duration.ofDays(3), FullLogPolicy.REFUSE, TopicType.NORMAL));
         createTopic("others", Duration.ofDays(3));
@@ -705,11 +719,16 @@ class LogRetentionTest {
         }
 
         assertThat(leader.queues.minOffset(1, 0)).isZero();
-        assertThat(retention.gate().fullTopics()).hasSize(1);
+        if (leader.features.isOn(Feature.RESERVES)) {
+            assertThat(TrimFixture.backlogs(leader).get(0).firstUnreadOffsets()).containsEntry(0, 0L);
+        } else {
+            assertThat(retention.gate().fullTopics()).hasSize(1);
+        }
     }
 
     @Test
-    void topicWithoutConsumerGroupsIsNotProtectedFromTrimming() {
+    void topicWithoutConsumerGroupsIsNotProtectedFromTrimmingBelowLevel16() {
+        leader.startAtLevel(Feature.RESERVES.level() - 1);
         createTopic("kept", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(80);
@@ -722,9 +741,9 @@ class LogRetentionTest {
 
     /** An offset reset, a new consumer group or a change to {@code refuse} leaves such a backlog. */
     @ParameterizedTest
-    @ValueSource(ints = {20, 21})
+    @ValueSource(ints = {20, Feature.LEVEL_SUPPORTED})
     void oversizedBacklogSurvivesTrims(int level) {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), level));
+        leader.startAtLevel(level);
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(400 * MESSAGE_BYTES);
@@ -739,5 +758,31 @@ class LogRetentionTest {
 
         assertThat(leader.queues.firstOffsetInLog(1, 0)).isEqualTo(230);
         assertThat(leader.queues.minOffset(1, 0)).isZero();
+    }
+
+    /** The topic is larger than the part of the storage that a topic with deletable messages would keep. */
+    @ParameterizedTest
+    @CsvSource({"false, 0", "true, 0", "false, 20", "true, 20"})
+    void lackOfSpaceDeletesFromARefuseTopicOnlyWhatItsActiveGroupsHaveRead(boolean hasUnusedGroup, long readOffset) {
+        createTopic("kept", Duration.ofDays(3));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention = retention(400 * MESSAGE_BYTES);
+        publish(1, 200, MESSAGE_BYTES);
+        expiredGroups.add("unused");
+        if (hasUnusedGroup) {
+            leader.commit(ConsumerProgressWorkload.consumeUpTo("unused", 1, 0, 5));
+        }
+        if (readOffset > 0) {
+            leader.commit(ConsumerProgressWorkload.consumeUpTo("active", 1, 0, readOffset));
+        }
+
+        for (int i = 0; i < 200; i++) {
+            publish(2, 1, MESSAGE_BYTES);
+            TrimFixture.checkAsTheBrokerDoes(retention);
+            assertThat(retention.gate().rejectionReason()).isEmpty();
+        }
+
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(readOffset);
+        assertThat(leader.queues.minOffset(2, 0)).isPositive();
     }
 }

@@ -89,7 +89,6 @@ class MovedMessagesTest extends HistoryFixture {
     private int batchCount;
 
     private void createTopic() {
-        raiseLevel(Feature.HISTORY_FILES);
         createTopic("orders", QUEUES, FOREVER);
     }
 
@@ -244,7 +243,7 @@ class MovedMessagesTest extends HistoryFixture {
     @ParameterizedTest
     @EnumSource(Format.class)
     void readersSeeTheSameAfterAMoveARewriteAndARestart(Format format) {
-        raiseLevel(format == Format.UNSIZED ? Feature.BACKUP : Feature.HISTORY_FILES);
+        leader.startAtLevel(format == Format.UNSIZED ? Feature.RESERVES.level() - 1 : Feature.LEVEL_SUPPORTED);
         boolean fifo = format == Format.MESSAGE_GROUPS;
         leader.commit(new CreateTopic(
                 now(),
@@ -263,7 +262,7 @@ class MovedMessagesTest extends HistoryFixture {
         }
         for (int file = 0; file < 3; file++) {
             IntStream.range(0, 3).forEach(i -> publish(format));
-            raiseLevel(Feature.HISTORY_FILES);
+            leader.raiseLevel(Feature.LEVEL_SUPPORTED);
             assertViewSurvives(() -> moveAndTrimWholeLog(leader));
         }
         publish(Format.INDIVIDUAL);
@@ -306,7 +305,7 @@ class MovedMessagesTest extends HistoryFixture {
     @ParameterizedTest
     @EnumSource(Format.class)
     void compactionChangesNothingAboutTheMessagesThatItKeeps(Format format) {
-        raiseLevel(format == Format.UNSIZED ? Feature.BACKUP : Feature.HISTORY_FILES);
+        leader.startAtLevel(format == Format.UNSIZED ? Feature.RESERVES.level() - 1 : Feature.LEVEL_SUPPORTED);
         boolean fifo = format == Format.MESSAGE_GROUPS;
         leader.commit(new CreateTopic(
                 now(),
@@ -322,7 +321,7 @@ class MovedMessagesTest extends HistoryFixture {
             setTtl.accept(Duration.ofDays(1));
         }
         publish(format);
-        raiseLevel(Feature.HISTORY_FILES);
+        leader.raiseLevel(Feature.LEVEL_SUPPORTED);
         setTtl.accept(Duration.ZERO);
         leader.commit(new ConfigureTopic(
                 now(), "orders", unchanged.withCompaction(BrokerFixtures.cleanupPolicy(CleanupPolicy.COMPACT))));

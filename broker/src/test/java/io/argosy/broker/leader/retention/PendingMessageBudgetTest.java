@@ -10,7 +10,6 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.pending.PendingMessage;
@@ -37,10 +36,6 @@ final class PendingMessageBudgetTest {
     private StorageLimits pool = new StorageLimits(LOG_BYTES, 0, NamespaceReserves.NONE, true);
     private PendingMessageBudget budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock);
     private PendingReleaseCondition condition = new PendingReleaseCondition.Time(now + 60_000);
-
-    private void raiseFeatureLevelTo(Feature feature) {
-        leader.commit(new RaiseFeatureLevel(now, feature.level()));
-    }
 
     private TopicView topic(String name) {
         if (leader.topics.topic(name).isEmpty()) {
@@ -71,13 +66,12 @@ final class PendingMessageBudgetTest {
 
     @Test
     void pendingMessagesAreCappedPerTopicAndSurviveTrimsWithoutBlockingOtherSends() {
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         LogRetention retention = leader.retention(LOG_BYTES, 4 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
 
         assertThat(sendUntilRejected("reminders")).isEqualTo(48);
         for (int i = 0; i < 300; i++) {
             leader.commit(message("payments"));
-            retention.check();
+            TrimFixture.checkAsTheBrokerDoes(retention);
             assertThat(retention.gate().rejectionReason()).isEmpty();
         }
 
@@ -91,7 +85,6 @@ final class PendingMessageBudgetTest {
 
     @Test
     void numberOfMessagesIsLimitedToo() {
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock, 16);
 
         assertThat(sendUntilRejected("reminders")).isEqualTo(12);
@@ -100,7 +93,6 @@ final class PendingMessageBudgetTest {
 
     @Test
     void oneNamespaceCannotExhaustTheBudgetWithManyTopics() {
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         pool = new StorageLimits(
                 pool.limitBytes(), 0, new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()), true);
         int sent = 0;
@@ -116,7 +108,6 @@ final class PendingMessageBudgetTest {
 
     @Test
     void loweredLimitKeepsPendingMessagesAndRejectsSendsOnlyToTheirTopic() {
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         assertThat(sendUntilRejected("reminders")).isEqualTo(48);
 
         pool = new StorageLimits(pool.limitBytes() / 2, 0, NamespaceReserves.NONE, true);
@@ -127,7 +118,6 @@ final class PendingMessageBudgetTest {
 
     @Test
     void twoOverBudgetTopicsOrNamespacesCannotStarveOtherTopics() {
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         for (int i = 0; i < 2 * 64; i++) {
             var unused = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
         }
@@ -145,12 +135,12 @@ final class PendingMessageBudgetTest {
 
     @Test
     void perTopicTotalsExcludePreUpgradeMessagesAndSurviveARestart() {
-        raiseFeatureLevelTo(Feature.RESERVES);
+        leader.startAtLevel(Feature.PENDING_BY_TOPIC.level() - 1);
         long old = storePending("reminders");
         assertThat(sendUntilRejected("reminders")).isEqualTo(63);
         assertThat(leader.pendingTable.totalsByTopic()).isEmpty();
 
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
+        leader.raiseLevel(Feature.LEVEL_SUPPORTED);
         long recent = storePending("reminders");
         assertThat(sendUntilRejected("reminders")).isEqualTo(11);
         leader.pendingTable.reload(store);
@@ -166,7 +156,6 @@ final class PendingMessageBudgetTest {
 
     @Test
     void onlyPermanentTopicDeletionFreesPendingMessageBudget() {
-        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         assertThat(sendUntilRejected("purged")).isEqualTo(48);
         assertThat(sendUntilRejected("restorable")).isEqualTo(12);
         leader.commit(new DeleteTopic(now, "purged"));

@@ -17,7 +17,6 @@ import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.StorePendingBatch;
@@ -71,7 +70,7 @@ class SavedMessagesTest {
 
     @BeforeEach
     void createTopics() {
-        leader.commit(new RaiseFeatureLevel(now(), Feature.HISTORY_FILES.level() - 1));
+        leader.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         leader.commit(new CreateTopic(now(), "quiet", QUEUES, RETENTION));
         leader.commit(new CreateTopic(now(), "flood", 1, RETENTION));
     }

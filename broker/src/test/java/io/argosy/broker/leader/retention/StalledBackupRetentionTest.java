@@ -11,8 +11,8 @@ import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordBackupProgress;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
@@ -35,7 +35,7 @@ final class StalledBackupRetentionTest {
 
     private void createTopicsAndEnableTheBackup(int level) {
         leader.raft.trimOnlyWholeSegments();
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), level));
+        leader.startAtLevel(level);
         leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         ReservedTopics.create(leader, "ledger", REFUSE, 0);
@@ -75,7 +75,7 @@ final class StalledBackupRetentionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {20, 21})
+    @ValueSource(ints = {20, Feature.LEVEL_SUPPORTED})
     void trimAheadOfAStalledBackupKeepsUnreadMessagesInReservedSpace(int level) {
         createTopicsAndEnableTheBackup(level);
         send("payments", 9);
@@ -133,7 +133,7 @@ final class StalledBackupRetentionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {20, 21})
+    @ValueSource(ints = {20, Feature.LEVEL_SUPPORTED})
     void trimPostponedUntilTheLogIsFullCausesNoRejectedSends(int level) {
         createTopicsAndEnableTheBackup(level);
         send("clicks", 20);

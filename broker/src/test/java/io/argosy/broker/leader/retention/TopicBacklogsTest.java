@@ -35,7 +35,6 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
 import java.io.IOException;
@@ -71,14 +70,15 @@ class TopicBacklogsTest {
     private final List<LogEntry> log = new ArrayList<>();
     private final Set<String> expiredGroups = new HashSet<>();
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private final ReplicatedState state = ReplicatedState.of(store);
+    private final LeaderFixture leader = new LeaderFixture(store);
+    private final ReplicatedState state = leader.state;
     private final TopicBacklogs backlogs =
             new TopicBacklogs(state, expiredGroups::contains, InstantSource.system(), () -> 0);
     private long now = 1_700_000_000_000L;
 
     @BeforeEach
     void createTopics() {
-        apply(new RaiseFeatureLevel(now, Feature.RESERVES.level() - 1));
+        leader.machine.onApplied(log::addAll);
         apply(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
         apply(new CreateTopic(now, "clicks", QUEUES, Duration.ofHours(1)));
     }
@@ -89,14 +89,8 @@ class TopicBacklogsTest {
     }
 
     private long apply(ByteBuffer payload) {
-        LogEntry entry = LogEntry.of(log.size() + 1, 1, EntryType.COMMAND, payload);
-        log.add(entry);
-        state.machine().apply(List.of(entry));
-        return entry.frameBytes();
-    }
-
-    private void raiseFeatureLevel() {
-        apply(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
+        leader.raft.propose(payload, LogEntry.crcOf(payload), result -> {});
+        return log.get(log.size() - 1).frameBytes();
     }
 
     private TopicBacklog backlog(int topicId) {
@@ -140,7 +134,6 @@ class TopicBacklogsTest {
 
     @Test
     void everyMessageOfATopicWithoutConsumerGroupsIsUnread() {
-        raiseFeatureLevel();
         long firstIndex = log.size() + 1L;
         long bytes = send(ORDERS_TOPIC_ID, 0, 10, 20)
                 + send(ORDERS_TOPIC_ID, 2, 70_000)
@@ -161,7 +154,6 @@ class TopicBacklogsTest {
 
     @Test
     void slowestUnexpiredGroupDeterminesEachQueueBacklog() {
-        raiseFeatureLevel();
         long first = send(ORDERS_TOPIC_ID, 0, 100);
         long second = send(ORDERS_TOPIC_ID, 0, 200);
         long other = send(ORDERS_TOPIC_ID, 1, 400);
@@ -184,7 +176,6 @@ class TopicBacklogsTest {
 
     @Test
     void partlyReadBatchCountsByItsUnreadMessages() {
-        raiseFeatureLevel();
         long bytes = send(ORDERS_TOPIC_ID, 0, 100, 100, 100, 100);
 
         applyConsumerProgress(
@@ -195,7 +186,6 @@ class TopicBacklogsTest {
 
     @Test
     void multiQueueEntryIsDividedAmongItsQueues() {
-        raiseFeatureLevel();
         long bytes = 0;
         for (int i = 0; i < 100; i++) {
             bytes += apply(new PublishMultiQueue(
@@ -211,7 +201,6 @@ class TopicBacklogsTest {
 
     @Test
     void duplicatesCountAsStoredBytesButNotAsBacklog() {
-        raiseFeatureLevel();
         ClientHash client = ClientHash.of("producer");
         long first = apply(plainBatch(ORDERS_TOPIC_ID, 0, client, 5000));
 
@@ -223,7 +212,6 @@ class TopicBacklogsTest {
 
     @Test
     void atomicSendCountsEachMessageForItsOwnTopic() {
-        raiseFeatureLevel();
         var send = new ConditionalEnqueue.AtomicSend(
                 List.of(new QueueTarget(ORDERS_TOPIC_ID, 0, 1), new QueueTarget(CLICKS_TOPIC_ID, 1, 1)), List.of());
 
@@ -236,7 +224,6 @@ class TopicBacklogsTest {
 
     @Test
     void pendingMessagesCountAsStoredImmediatelyAndAsBacklogOnceEnqueued() {
-        raiseFeatureLevel();
         PublishBatch messages = plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 500);
         long held = apply(new StorePendingMessages(now, List.of(new PendingReleaseCondition.Commit()), messages, ""));
         long ticket = PendingMessage.ticket(log.size(), 0);
@@ -252,7 +239,6 @@ class TopicBacklogsTest {
 
     @Test
     void canceledMessageOfADelayedBatchDoesNotCountAsBacklog() {
-        raiseFeatureLevel();
         long[] due = {now + 5, now + 5, now + 5, now + 5};
         CompactBatch batch = CompactBatch.of(
                 CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, due), now, ORDERS_TOPIC_ID));
@@ -269,7 +255,6 @@ class TopicBacklogsTest {
 
     @Test
     void deadLettersAreUnreadUntilTheyAreRedriven() {
-        raiseFeatureLevel();
         apply(new CreateTopic(now, "%DLQ%billing", 1, LONG_RETENTION));
         int dlq = CLICKS_TOPIC_ID + 1;
         ProgressChange[] delivery = {
@@ -297,25 +282,25 @@ class TopicBacklogsTest {
 
     @Test
     void expiredMessagesAreStoredUntilTheLogIsTrimmed() {
-        raiseFeatureLevel();
         long bytes = send(CLICKS_TOPIC_ID, 0, 1000) + send(CLICKS_TOPIC_ID, 0, 1000);
         now += Duration.ofHours(2).toMillis();
 
-        apply(new TrimLog(now, 0));
+        TrimFixture.deleteExpired(leader, now);
 
         assertThat(backlog(CLICKS_TOPIC_ID).unreadBytes()).isZero();
         assertThat(backlog(CLICKS_TOPIC_ID).storedBytes()).isEqualTo(bytes);
-        apply(new TrimLog(now, log.size()));
+        TrimFixture.deleteAll(leader);
         assertThat(backlog(CLICKS_TOPIC_ID).storedBytes()).isZero();
     }
 
     @Test
     void sizesAreLowerBoundsWhileMessagesFromBeforeFeatureLevel16Remain() {
+        leader.startAtLevel(Feature.RESERVES.level() - 1);
         apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_TOPIC_ID, 3, 500))));
         long oldIndex = log.size();
         assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isZero();
         assertThat(backlog(ORDERS_TOPIC_ID).hasUnread()).isTrue();
-        raiseFeatureLevel();
+        apply(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
 
         long bytes = apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_TOPIC_ID, 3, 100))));
 
@@ -329,26 +314,21 @@ class TopicBacklogsTest {
 
     @Test
     void savedMessagesStayStoredAndUnreadAfterATrim() {
-        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-        leader.commit(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
-        leader.commit(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
-        TopicBacklogs measured =
-                new TopicBacklogs(leader.state, expiredGroups::contains, InstantSource.system(), () -> 0);
+        leader.startAtLevel(Feature.RESERVES.level());
         leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
-        long bytes = measured.measureAll().get(0).unreadBytes();
+        long bytes = backlog(ORDERS_TOPIC_ID).unreadBytes();
 
         TrimFixture.saveMessagesAndTrimWholeLog(leader);
 
-        assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(bytes);
-        assertThat(measured.measureAll().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isGreaterThanOrEqualTo(bytes);
         leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
-        assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(2 * bytes);
-        assertThat(measured.measureAll().get(0).retainedBytes()).isEqualTo(2 * bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(2 * bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).retainedBytes()).isEqualTo(2 * bytes);
     }
 
     @Test
     void deletedTopicIsMeasuredWhileItCanBeRestored() {
-        raiseFeatureLevel();
         long bytes = send(ORDERS_TOPIC_ID, 0, 100);
 
         apply(new DeleteTopic(now, "orders", now + 1000));
@@ -359,7 +339,6 @@ class TopicBacklogsTest {
 
     @Test
     void appendsAndUnchangedBacklogsDoNotReadTheStore() {
-        raiseFeatureLevel();
         IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS_TOPIC_ID, queueId, 100));
         long before = backlog(ORDERS_TOPIC_ID).unreadBytes();
         long visited = store.visitedRows();
@@ -373,7 +352,6 @@ class TopicBacklogsTest {
 
     @Test
     void onlySlowBacklogMeasurementsAreCached() {
-        raiseFeatureLevel();
         long[] nanos = {0, 0};
         LongSupplier clock = () -> nanos[0] += nanos[1];
         TopicBacklogs timed = new TopicBacklogs(state, expiredGroups::contains, InstantSource.system(), clock);
@@ -391,12 +369,13 @@ class TopicBacklogsTest {
     @ParameterizedTest
     @Seeds(ordinary = 2, longRun = 3)
     void replicasAgreeAndStoredBytesAddUpToTheLog(long seed, @TempDir Path directory) throws IOException {
+        leader.startAtLevel(Feature.RESERVES.level() - 1);
         Random random = new Random(seed);
         int topics = seed == 1 ? 2 : 80;
         for (int topicId = 3; topicId <= topics; topicId++) {
             apply(new CreateTopic(now, "topic" + topicId, QUEUES, LONG_RETENTION));
         }
-        StateStore otherStore = new InMemoryStateStore();
+        StateStore otherStore = new InMemoryStateStore(Feature.RESERVES.level() - 1);
         ReplicatedState other = ReplicatedState.of(otherStore);
         TopicBacklogs otherBacklogs =
                 new TopicBacklogs(other, expiredGroups::contains, InstantSource.system(), () -> 0);
@@ -405,7 +384,7 @@ class TopicBacklogsTest {
                 applyRandomEntry(random, 1 + random.nextInt(1 + random.nextInt(topics)));
             }
             if (round == 3) {
-                raiseFeatureLevel();
+                apply(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
             } else if (round > 6 && random.nextInt(3) == 0) {
                 apply(new TrimLog(now, log.size() - random.nextInt(600)));
             }

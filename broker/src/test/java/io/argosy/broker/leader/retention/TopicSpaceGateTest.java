@@ -18,7 +18,6 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.feature.Feature;
@@ -35,6 +34,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The order in which sends are rejected for lack of space. */
 class TopicSpaceGateTest {
@@ -50,14 +51,13 @@ class TopicSpaceGateTest {
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100)), Optional::empty);
     private boolean isLeader = true;
     private StorageLimits pool =
-            new StorageLimits(640L * MESSAGE_BYTES, 64L * MESSAGE_BYTES, NamespaceReserves.NONE, false);
+            new StorageLimits(640L * MESSAGE_BYTES, 64L * MESSAGE_BYTES, NamespaceReserves.NONE, true);
     private final TopicSpaceGate gate =
             new TopicSpaceGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> isLeader);
 
     @BeforeEach
     void start() {
         leader.machine.onApplied(gate::onApplied);
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.RESERVES.level()));
         ReservedTopics.create(leader, "ledger", REFUSE, RESERVE_BYTES);
     }
 
@@ -166,36 +166,46 @@ class TopicSpaceGateTest {
         assertThat(gate.fullTopics()).isEmpty();
     }
 
-    @Test
-    void topicWithoutReservedSpaceRejectsSendsAtItsFairShareOfDisk() {
+    @ParameterizedTest
+    @CsvSource({"20, 48, 468KiB", Feature.LEVEL_SUPPORTED + ", 374, 3676KiB"})
+    void topicWithoutReservedSpaceRejectsSendsAtItsFairShareOfDisk(int level, int share, String shareSize) {
+        leader.startAtLevel(level);
+        pool = new StorageLimits(
+                pool.limitBytes(),
+                pool.poolBytes(),
+                NamespaceReserves.NONE,
+                leader.features.isOn(Feature.HISTORY_FILES));
         LogRetention retention =
                 leader.retention(640 * MESSAGE_BYTES, 10 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
         ReservedTopics.create(leader, "merger", REFUSE, 0);
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         consumeUpTo("merger", 0);
 
-        assertThat(send("merger", 500)).isEqualTo(48);
-        assertThat(sendRejectionReason("merger").orElseThrow()).contains("group slow", "share of 468KiB");
+        assertThat(send("merger", 500)).isEqualTo(share);
+        assertThat(sendRejectionReason("merger").orElseThrow()).contains("group slow", "share of " + shareSize);
         for (int i = 0; i < 200; i++) {
             assertThat(send("clicks", 4)).isEqualTo(4);
-            retention.check();
+            TrimFixture.checkAsTheBrokerDoes(retention);
             assertThat(retention.gate().fullTopics()).isEmpty();
         }
 
-        assertThat(leader.queues.firstOffsetInLog(topic("merger").topicId(), 0)).isEqualTo(48);
+        assertThat(leader.queues.firstOffsetInLog(topic("merger").topicId(), 0)).isEqualTo(share);
         assertThat(leader.queues.minOffset(topic("merger").topicId(), 0)).isZero();
-        consumeUpTo("merger", 48);
+        consumeUpTo("merger", share);
         gate.recheckBlockedTopics();
-        assertThat(send("merger", 500)).isEqualTo(48);
+        assertThat(send("merger", 500)).isEqualTo(share);
     }
 
-    @Test
-    void growingTopicsOfOneNamespaceCannotStarveAnotherNamespace() {
+    /** Both limits leave about 64 messages to the topics that reject sends. */
+    @ParameterizedTest
+    @CsvSource({"20, 640", Feature.LEVEL_SUPPORTED + ", 93"})
+    void growingTopicsOfOneNamespaceCannotStarveAnotherNamespace(int level, long limitMessages) {
+        leader.startAtLevel(level);
         pool = new StorageLimits(
-                pool.limitBytes(),
+                limitMessages * MESSAGE_BYTES,
                 pool.poolBytes(),
                 new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()),
-                false);
+                leader.features.isOn(Feature.HISTORY_FILES));
         List.of("shop%0", "shop%1", "shop%2", "shop%3", "bank%events")
                 .forEach(name -> ReservedTopics.create(leader, name, REFUSE, 0));
         int sent = 0;
@@ -214,7 +224,7 @@ class TopicSpaceGateTest {
     @Test
     void reservedSpaceOfATopicIsCappedAtThePoolSize() {
         assertThat(send("ledger", 1)).isOne();
-        pool = new StorageLimits(5L * RESERVE_BYTES, RESERVE_BYTES / 2, NamespaceReserves.NONE, false);
+        pool = new StorageLimits(5L * RESERVE_BYTES, RESERVE_BYTES / 2, NamespaceReserves.NONE, true);
         gate.recheckBlockedTopics();
 
         assertThat(send("ledger", 100)).isEqualTo(4);
@@ -222,7 +232,6 @@ class TopicSpaceGateTest {
 
     @Test
     void topicThatLeavesForeverStaysUndeletableAndLimitedDuringTheGracePeriod() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
         pool = new StorageLimits(100L * MESSAGE_BYTES, 10L * MESSAGE_BYTES, NamespaceReserves.NONE, true);
         leader.commit(new DeleteTopic(leader.nowMillis.get(), "ledger"));
         leader.commit(new CreateTopic(leader.nowMillis.get(), "archive", 1, TopicLimits.RETENTION_FOREVER));
@@ -243,7 +252,6 @@ class TopicSpaceGateTest {
 
     @Test
     void foreverTopicRejectsSendsAtItsShareUntilItIsTruncated() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
         leader.commit(new DeleteTopic(leader.nowMillis.get(), "ledger"));
         pool = new StorageLimits(100L * MESSAGE_BYTES, 10L * MESSAGE_BYTES, NamespaceReserves.NONE, true);
         leader.commit(new CreateTopic(leader.nowMillis.get(), "archive", 1, TopicLimits.RETENTION_FOREVER));
@@ -262,7 +270,6 @@ class TopicSpaceGateTest {
 
     @Test
     void restartedReplicaFindsAFullTopicWithoutReadingAHistoryFile() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.HISTORY_FILES.level()));
         assertThat(send("ledger", 100)).isEqualTo(10);
         consumeUpTo("ledger", 4);
         gate.recheckBlockedTopics();
@@ -287,7 +294,6 @@ class TopicSpaceGateTest {
     @Test
     void topicThatStopsCompactingStaysUndeletableDuringTheGracePeriod() {
         long now = leader.nowMillis.get();
-        leader.commit(new RaiseFeatureLevel(now, Feature.HISTORY_FILES.level()));
         leader.commit(compactedTopic(now, "table", 1, cleanupPolicy(CleanupPolicy.COMPACT_DELETE)));
         send("table", 1);
         var grace = RetentionGracePeriod.forAnHour(now);

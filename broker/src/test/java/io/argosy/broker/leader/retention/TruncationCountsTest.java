@@ -3,7 +3,6 @@ package io.argosy.broker.leader.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.history.DeleteBefore;
 import java.util.List;
@@ -18,7 +17,6 @@ class TruncationCountsTest extends HistoryFixture {
 
     @BeforeEach
     void fillTopic() {
-        raiseLevel(Feature.HISTORY_FILES);
         store(createTopic("orders", 2, THREE_DAYS), 20);
     }
 

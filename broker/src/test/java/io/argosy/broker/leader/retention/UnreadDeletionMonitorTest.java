@@ -7,7 +7,7 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
@@ -57,7 +57,7 @@ class UnreadDeletionMonitorTest {
                             .add(ByteBuffer.allocate(8), 0, 8, 0)
                             .build());
         }
-        leader.commit(new TrimLog(leader.nowMillis.get(), lastIndex));
+        TrimFixture.deleteUpTo(leader, lastIndex);
     }
 
     @Test
@@ -111,6 +111,7 @@ class UnreadDeletionMonitorTest {
 
     @Test
     void belowFeatureLevel17ARestartedReplicaCountsOnlyNewDeletionsOfATopic() {
+        leader.startAtLevel(Feature.DELETION_COUNTS.level() - 1);
         publishAndDelete(ORDERS_TOPIC_ID, 100);
         leader.groupTable.reload(leader.store);
         UnreadDeletionMonitor restarted = monitor(nowNanos::get);

@@ -21,7 +21,6 @@ import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.feature.Feature;
@@ -77,7 +76,6 @@ class CompactPendingMessagesTest {
 
     /** Returns the first ticket. */
     private long storePending(long... dueMillis) {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         return ((Outcome.Done<Long>) send(1, dueMillis)).result();
     }
 
@@ -158,7 +156,7 @@ class CompactPendingMessagesTest {
     /** Its client was told by another replica that the level has risen; that one may have stored the batch. */
     @Test
     void leaderBelowTheFeatureLevelAsksForARetry() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.BATCH_VERSION_2.level() - 1));
+        leader.startAtLevel(Feature.BATCH_VERSION_2.level() - 1);
 
         assertThat(send(1, 0).error()).map(BrokerError::code).contains(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(leader.pendingTable.totals().messages()).isZero();
@@ -286,7 +284,6 @@ class CompactPendingMessagesTest {
 
     @Test
     void oversizedBornHostIsRejected() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
 
         assertThat(sendFromHost("ü".repeat(128)).error()).map(BrokerError::code).contains(MESSAGE_PROPERTIES_TOO_LARGE);
         assertThat(leader.pendingTable.totals().messages()).isZero();

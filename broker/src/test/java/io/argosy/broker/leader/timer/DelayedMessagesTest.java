@@ -76,7 +76,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 /** Messages that wait for their time or their transaction, on the real state machine and under virtual time. */
 class DelayedMessagesTest implements LeadershipView {
 
-    private InMemoryStateStore store = new InMemoryStateStore();
+    private InMemoryStateStore store = new InMemoryStateStore(featureLevel());
     private LeaderFixture leader = new LeaderFixture(store);
     private final List<Task> tasks = new ArrayList<>();
     private final List<Runnable> leadershipListeners = new ArrayList<>();
@@ -88,11 +88,6 @@ class DelayedMessagesTest implements LeadershipView {
 
     int featureLevel() {
         return Feature.LEVEL_SUPPORTED;
-    }
-
-    private void raiseFeatureLevel() {
-        leader.commit(new RaiseFeatureLevel(1, featureLevel()));
-        startScheduler();
     }
 
     /** The time is the clock of {@link LeaderFixture}. */
@@ -212,7 +207,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void transactionsInOneRequestEndIndependently() {
-        raiseFeatureLevel();
+        startScheduler();
         List<String> ids = List.of(sendHalfMessage("a"), sendHalfMessage("b"), sendHalfMessage("c"));
 
         EndTransactionsResponse response = parse(
@@ -236,7 +231,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** Some clients send each end to the address that they were started with. */
     @Test
     void transactionEndForAnotherGroupOrTopicHasNoEffect() {
-        raiseFeatureLevel();
+        startScheduler();
         RecallHandle open = RecallHandle.decode(sendHalfMessage("a")).orElseThrow();
         List<RecallHandle> others = List.of(
                 new RecallHandle("g2", open.topicId(), open.dueMillis(), open.delayedMessageTicket(), "b"),
@@ -255,7 +250,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** Requests that arrive while two rounds are in flight share an entry, and nothing is delivered twice. */
     @Test
     void concurrentTransactionEndsShareLogEntries() {
-        raiseFeatureLevel();
+        startScheduler();
         List<String> ids =
                 IntStream.range(0, 100).mapToObj(i -> sendHalfMessage("m" + i)).toList();
         List<Runnable> tasks = new ArrayList<>();
@@ -285,7 +280,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void halfMessageIsVisibleOnlyAfterCommit() {
-        raiseFeatureLevel();
+        startScheduler();
         String committed = sendHalfMessage("committed");
         String rolledBack = sendHalfMessage("rolled back");
         String open = sendHalfMessage("open");
@@ -315,10 +310,11 @@ class DelayedMessagesTest implements LeadershipView {
     /** A producer abandons a transaction that is reported as unknown. */
     @Test
     void newLeaderDoesNotReportANotYetAppliedTransactionAsUnknown() {
-        raiseFeatureLevel();
+        startScheduler();
         RecallHandle id = RecallHandle.decode(sendHalfMessage("a")).orElseThrow();
         List<LogEntry> log = leader.raft.entries();
-        LeaderFixture elected = new LeaderFixture(new InMemoryStateStore(), log.subList(0, log.size() - 1));
+        LeaderFixture elected =
+                new LeaderFixture(new InMemoryStateStore(featureLevel()), log.subList(0, log.size() - 1));
         Queue<Runnable> work = new ArrayDeque<>();
         List<EndResult> responses = new ArrayList<>();
 
@@ -375,7 +371,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void transactionCheckGoesToAReplicaWithAProducerOfTheUser() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         leader.user = "shop";
         sendHalfMessage("a");
@@ -400,7 +396,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** Fifteen times; then it waits for an operator. */
     @Test
     void openTransactionsTriggerStatusChecksToProducers() throws InvalidProtocolBufferException {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         String id = sendHalfMessage("a");
         long begin = leader.nowMillis.get();
@@ -441,7 +437,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void firstTransactionCheckHonorsTheCheckImmunityTimeAcrossFailover() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         long ticket = RecallHandle.decode(sendHalfMessage(halfMessageWithCheckImmunity("property", "100")))
                 .orElseThrow()
@@ -488,7 +484,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void transactionEndedWithinTheCheckImmunityTimeFreesMemory() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         String id = sendHalfMessage(halfMessageWithCheckImmunity("a", "900"));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
@@ -508,7 +504,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void transactionsInCheckImmunityUseBoundedMemoryAndDoNotDelayOtherTopics() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         int count = TransactionCheckTracker.IMMUNE_TRANSACTIONS_MAX + 10;
         SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
@@ -541,7 +537,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void openTransactionsOfOneUserDelayNoCheckOfAnother() {
-        raiseFeatureLevel();
+        startScheduler();
         LeaderMemoryBudget.Account account = memory.accountFor(Category.PRODUCER_QUESTIONS);
         account.forceReserve(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.BYTES_PER_TRANSACTION);
         TransactionCheckScheduler checks = transactionCheckScheduler();
@@ -560,7 +556,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void onlyDeliveredTransactionChecksAreCounted() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         sendHalfMessage("a");
         advanceTime(Duration.ofMinutes(20).toMillis());
@@ -591,7 +587,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** Even if there is no room to remember all of them at once, and with messages that would fill any heap. */
     @Test
     void everyTransactionIsCheckedDespiteLowMemory() {
-        raiseFeatureLevel();
+        startScheduler();
         int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.BYTES_PER_TRANSACTION);
         memory.accountFor(Category.PRODUCER_QUESTIONS)
                 .forceReserve((room - 10L) * TransactionCheckTracker.BYTES_PER_TRANSACTION);
@@ -616,7 +612,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void manyChecksAreSplitIntoBoundedResponses() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         for (int i = 0; i < 2500; i++) {
             sendHalfMessage("m" + i);
@@ -636,7 +632,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** It does not know which of them the last one asked, and asks again. */
     @Test
     void newLeaderChecksTransactionsImmediately() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         sendHalfMessage("a");
         isLeader = false;
@@ -653,7 +649,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** It says neither which producers it has nor whether they were asked. */
     @Test
     void olderReplicaStillGetsTransactionChecks() {
-        raiseFeatureLevel();
+        startScheduler();
         TransactionCheckScheduler checks = transactionCheckScheduler();
         sendHalfMessage("a");
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
@@ -669,7 +665,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** Of a million messages that wait, few may be those of a topic. */
     @Test
     void listingUpcomingMessagesScansABoundedNumber() {
-        raiseFeatureLevel();
+        startScheduler();
         for (int i = 1; i <= 5; i++) {
             sendAndGetRecallHandle("m" + i, i * 1000L);
         }
@@ -739,7 +735,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void delayedMessageIsDeliveredWhenDueAndNotEarlier() {
-        raiseFeatureLevel();
+        startScheduler();
         sendAndGetRecallHandle("a", 5000);
         sendAndGetRecallHandle("b", 1234);
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(2);
@@ -760,10 +756,10 @@ class DelayedMessagesTest implements LeadershipView {
     /** This leader was cut off, and looked past the time of a message that another one took meanwhile. */
     @Test
     void messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
-        raiseFeatureLevel();
+        startScheduler();
         sendAndGetRecallHandle("first", 60_000);
         LeaderFixture cutOff = leader;
-        leader = new LeaderFixture(new InMemoryStateStore(), cutOff.raft.entries());
+        leader = new LeaderFixture(new InMemoryStateStore(featureLevel()), cutOff.raft.entries());
         sendAndGetRecallHandle("brought", 1_000);
         leader.store.snapshot(snapshot);
         List<LogEntry> itsLog = leader.raft.entries();
@@ -782,7 +778,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** A client that does not know that its message was stored sends it again. */
     @Test
     void retriedDelayedMessageIsStoredOnce() {
-        raiseFeatureLevel();
+        startScheduler();
         String first = sendAndGetRecallHandle("a", 5000);
         assertThat(sendAndGetRecallHandle("a", 5000)).isEqualTo(first);
         failOver();
@@ -795,7 +791,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** Its time was over at the first try, and the clock of the next leader is behind. */
     @Test
     void retriedSendOfAnAlreadyEnqueuedMessageCannotBeRecalled() {
-        raiseFeatureLevel();
+        startScheduler();
         sendAndGetRecallHandle("a", -1);
         sendAndGetRecallHandle("b", -1);
 
@@ -811,7 +807,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void delayedSendRetriedAfterItsDueTimeIsDeduplicatedWithAValidOffset() {
-        raiseFeatureLevel();
+        startScheduler();
         sendAndGetRecallHandle("a", 5000);
         advanceTime(6000);
 
@@ -821,7 +817,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void recallReportsADefiniteOutcome() {
-        raiseFeatureLevel();
+        startScheduler();
         String early = sendAndGetRecallHandle("early", 1000);
         String late = sendAndGetRecallHandle("late", 3_600_000);
         advanceTime(1000);
@@ -843,7 +839,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void pendingMessagesAreDeletedWithTheirTopic() {
-        raiseFeatureLevel();
+        startScheduler();
         sendAndGetRecallHandle("a", 1000);
         leader.commit(new DeleteTopic(1, "bills"));
         advanceTime(2000);
@@ -853,8 +849,10 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void delaysAreLimitedAndNeedTheFeatureLevel() {
+        leader.startAtLevel(Feature.DELAY.level() - 1);
         assertThat(send("a", 1000).getStatus().getMessage()).contains("argosy raft features");
-        raiseFeatureLevel();
+        leader.raiseLevel(featureLevel());
+        startScheduler();
         assertThat(send("a", Duration.ofDays(367).toMillis()).getStatus().getCode())
                 .isEqualTo(Code.ILLEGAL_DELIVERY_TIME);
         long year = Duration.ofDays(365).toMillis();
@@ -869,7 +867,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void rollbackRecordOfADaysOldTransactionExpires() {
-        raiseFeatureLevel();
+        startScheduler();
         String id = sendHalfMessage("a");
         leader.nowMillis.addAndGet(Duration.ofDays(2).toMillis());
         advanceTime(2000);
@@ -883,7 +881,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** As on a leader that has taken a snapshot, or whose disk has damaged the entries. */
     @Test
     void unreadableMessageIsDeliveredLaterWithoutBlockingOthers() {
-        raiseFeatureLevel();
+        startScheduler();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         sendAndGetRecallHandle("a", 100);
         String transaction = sendHalfMessage("b");
@@ -908,7 +906,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** There are more of them than one scan reads, and than may be in flight. */
     @Test
     void unreadableMessagesBlockNeitherDeliveriesNorChecks() {
-        raiseFeatureLevel();
+        startScheduler();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         sendHalfMessage("lost");
         long now = leader.nowMillis.get();
@@ -934,7 +932,7 @@ class DelayedMessagesTest implements LeadershipView {
     @ParameterizedTest
     @Seeds(ordinary = 2, longRun = 8)
     void everyDelayedMessageIsDeliveredOnceOrRecalled(int seed) {
-        raiseFeatureLevel();
+        startScheduler();
         Random random = new Random(seed);
         Map<String, String> handles = new HashMap<>();
         List<String> recalled = new ArrayList<>();

@@ -6,9 +6,7 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.StorePendingBatch;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.ProposeResult;
@@ -96,7 +94,6 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     /** All messages are due in one millisecond. */
     private void storeDelayedBacklog() {
         long now = leader.nowMillis.get();
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(now, "bills", 8, CreateTopic.RETENTION_DEFAULT));
         for (int entry = 0; entry < ENTRIES; entry++) {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32 << 10], "there");

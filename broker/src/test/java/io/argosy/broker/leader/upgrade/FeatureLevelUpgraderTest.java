@@ -28,6 +28,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replica 1 leads, 2 votes, 3 learns; time passes when the test says so. */
 final class FeatureLevelUpgraderTest {
@@ -39,7 +41,7 @@ final class FeatureLevelUpgraderTest {
     @TempDir
     private Path directory;
 
-    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final InMemoryStateStore store = new InMemoryStateStore(Feature.LEVEL_FIRST);
     private final FeatureLevel level = new FeatureLevel(store);
     private final BrokerStateMachine machine = new BrokerStateMachine(store, List.of(level));
     private final SingleNodeRaft raft = new SingleNodeRaft(machine);
@@ -48,6 +50,7 @@ final class FeatureLevelUpgraderTest {
     private boolean groupHasTopics = true;
     private FeatureLevelHold upgradeHold;
     private FeatureLevelUpgrader upgrader;
+    private InitialLevelCheck initialLevel;
 
     @BeforeEach
     void start() throws IOException {
@@ -60,6 +63,7 @@ final class FeatureLevelUpgraderTest {
                 () -> groupHasTopics,
                 () -> Instant.EPOCH,
                 nowNanos::get);
+        initialLevel = new InitialLevelCheck(level, upgradeHold, () -> groupHasTopics);
         raft.setMembers(membershipOf(2, 1));
         supportedLevels.put(2, NEW_LEVEL);
         supportedLevels.put(3, NEW_LEVEL);
@@ -199,5 +203,55 @@ final class FeatureLevelUpgraderTest {
         assertThat(level.current()).isEqualTo(NEW_LEVEL);
         assertThat(upgrader.admitReplica(OLD_LEVEL, () -> added)).isEmpty();
         assertThat(upgrader.admitReplica(NEW_LEVEL, () -> added)).isPresent();
+    }
+
+    private Optional<String> notReadyReason() {
+        return initialLevel.notReadyReason(raft.status(), this::querySupportedFeatureLevel);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8, NEW_LEVEL})
+    void newBrokerGroupIsReadyOnceItHasTheLevelOfAllItsMembers(int commonLevel) {
+        groupHasTopics = false;
+        supportedLevels.remove(3);
+        advanceTime(ONE_SECOND);
+        assertThat(notReadyReason().orElseThrow())
+                .contains("replica 3 does not respond")
+                .doesNotContain("replica 2");
+
+        supportedLevels.put(3, commonLevel);
+        assertThat(notReadyReason()).contains("the new broker group has not reached its feature level yet");
+        advanceTime(ONE_SECOND);
+
+        assertThat(level.current()).isEqualTo(commonLevel);
+        assertThat(notReadyReason()).isEmpty();
+    }
+
+    @Test
+    void brokerGroupWithDataIsReadyBeforeItsUpgrade() {
+        supportedLevels.remove(3);
+
+        assertThat(notReadyReason()).isEmpty();
+    }
+
+    @Test
+    void newBrokerGroupThatIsHeldAtTheFirstLevelIsReady() throws IOException {
+        groupHasTopics = false;
+        upgradeHold.capLevel(OLD_LEVEL);
+
+        assertThat(notReadyReason()).isEmpty();
+    }
+
+    @Test
+    void emptyBrokerGroupStaysReadyWhileItsLastOldReplicaIsUpgraded() {
+        groupHasTopics = false;
+        var response = new CompletableFuture<Integer>();
+        assertThat(initialLevel.notReadyReason(raft.status(), member -> response))
+                .isPresent();
+
+        response.complete(OLD_LEVEL);
+        assertThat(notReadyReason()).isEmpty();
+        supportedLevels.remove(3);
+        assertThat(notReadyReason()).isEmpty();
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -12,7 +13,7 @@ class PreUpgradeDataCheckTest {
 
     private static final long START_TIME = 1_000;
 
-    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore(Feature.LEVEL_FIRST));
 
     private boolean hasPreUpgradeData() {
         return new PreUpgradeDataCheck(leader.topics, leader.messageLog, START_TIME).getAsBoolean();

@@ -26,7 +26,6 @@ import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.PublishRecords;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
@@ -102,8 +101,8 @@ class MessageSearchTest {
     /** Keys of messages that wait, which is what a scan of their family visits. */
     private final AtomicLong scannedKeyCount = new AtomicLong();
 
-    private final LeaderFixture leader =
-            new LeaderFixture(scanCountingStore(new InMemoryStateStore(), scannedKeyCount));
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final LeaderFixture leader = new LeaderFixture(scanCountingStore(store, scannedKeyCount));
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
@@ -245,7 +244,8 @@ class MessageSearchTest {
     @ParameterizedTest
     @CsvSource({"1, false", "2, false", "100, false", "1, true", "2, true", "100, true"})
     void copiedAndDelayedMessagesAreFoundInLogOrderAfterTheirEntriesAreTrimmed(int limit, boolean moved) {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        store.setFeatureLevel(moved ? Feature.LEVEL_SUPPORTED : Feature.HISTORY_FILES.level() - 1);
+        leader.features.reload(store);
         send("orders", 0, "k");
         sendBatch("orders", 1, List.of("k", "other", "k"));
         SystemProperties.Builder delayed = SystemProperties.newBuilder()
@@ -279,7 +279,6 @@ class MessageSearchTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void kafkaRecordsAreFoundByKeyAndIdInTheIndexedLogAndAfterATrim(boolean trimmed) {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         send("orders", 0, "other");
         TestRecordBatch batch =
                 TestRecordBatch.of("no key").add(1, new byte[] {'k'}, null).codec(RecordCodec.GZIP);
@@ -366,7 +365,6 @@ class MessageSearchTest {
 
     @Test
     void movedMessagesAreFoundOnceInBothDirectionsBeforeAndAfterARewrite() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         for (int first = 0; first < 40; first += 10) {
             send("orders", first, "k");
             sendBatch("orders", first + 1, List.of("k", "k", "k"));
@@ -399,7 +397,6 @@ class MessageSearchTest {
     @ParameterizedTest
     @CsvSource({"true, ''", "true, a", "false, ''", "false, a"})
     void followerOfATopicFindsAndTracesATransactionOnlyOnceItIsCommitted(boolean commits, String key) {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         send("orders", 0, "other");
         var steps = new TransactionFixture(() -> leader);
         var open = steps.begin(steps.init("open"));
@@ -424,7 +421,6 @@ class MessageSearchTest {
 
     @Test
     void movedMessageIsExplainedUntilItIsDeleted() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         send("orders", 1, "k");
         GroupQueueKey billing = startGroupProgressInQueue();
         TrimFixture.moveAndTrimWholeLog(leader);
@@ -442,7 +438,6 @@ class MessageSearchTest {
 
     @Test
     void searchFailsInsteadOfOmittingTheMessagesOfAMissingFile() throws IOException {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
         for (int number = 0; number < 3; number++) {
             sendBatch("orders", number, List.of("k"));
@@ -484,7 +479,6 @@ class MessageSearchTest {
 
     @Test
     void recordsOfABatchThatIsMarkedKeylessAreNotRead() {
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         send("orders", 0, "k");
         ByteBuffer undecodable =
                 TestRecordBatch.of("a").codec(RecordCodec.GZIP).bytes().putInt(RecordBatch.HEADER_BYTES, 0);
@@ -506,7 +500,6 @@ class MessageSearchTest {
     @Test
     void indexRangeEndsEarlyWhenItHasTooManyKeys() {
         logBytesPerIndexPart = Long.MAX_VALUE;
-        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         send("orders", 0, "other");
         TestRecordBatch keys = TestRecordBatch.of();
         IntStream.range(0, LogIndexer.RANGE_HASHES_MAX / 100).forEach(i -> keys.add(1, new byte[] {'k'}, null));
@@ -636,7 +629,6 @@ class MessageSearchTest {
 
     @Test
     void messageHistoryIncludesAllConsumerGroups() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         send("orders", 1, "4711");
         GroupQueueKey billing = startGroupProgressInQueue();
@@ -680,7 +672,6 @@ class MessageSearchTest {
     @ParameterizedTest
     @CsvSource({"30, true", "1500000, false", "-30, false"})
     void commitTimeIsNotInferredFromALaterDelivery(long afterMillis, boolean known) {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         GroupQueueKey billing = startGroupProgressInQueue();
         long taken = leader.nowMillis.addAndGet(afterMillis);
@@ -692,7 +683,6 @@ class MessageSearchTest {
 
     @Test
     void historyShowsNoRedeliveryAfterTheLastAttempt() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
         GroupQueueKey billing = startGroupProgressInQueue();
@@ -746,7 +736,6 @@ class MessageSearchTest {
 
     @Test
     void uncommittedHalfMessageIsFound() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
 
@@ -779,7 +768,6 @@ class MessageSearchTest {
 
     @Test
     void pendingMessagesBatchedWithDuplicatesKeepTheirOwnHistories() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 0, "first");
         storePending(leader, 1, 4);
         List<Long> tickets = storePending(leader, 1, 2, 3, 4, 5);
@@ -797,7 +785,6 @@ class MessageSearchTest {
 
     @Test
     void historyOfABatchedPendingMessageIsReported() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 1, "first");
         long now = leader.nowMillis.get();
         CompactBatch batch = CompactBatch.of(
@@ -882,7 +869,6 @@ class MessageSearchTest {
     /** Time is up after each of them. */
     @Test
     void searchOfPendingMessagesResumesWhereItStopped() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         int count = 200;
         for (int i = 0; i < count; i++) {
             sendDelayed(i, 1 + i % 7);
@@ -906,7 +892,6 @@ class MessageSearchTest {
 
     @Test
     void pendingMessageIsFoundAfterItsLogIsTrimmed() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 3; i++) {
             sendDelayed(i, 3 - i);
         }
@@ -1028,7 +1013,6 @@ class MessageSearchTest {
     /** Commands that the applier rejected, and outcomes from before a backward seek, do not count. */
     @Test
     void messageHistoryOmitsCommandsThatHadNoEffect() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
         int topicId = topicId("orders");
@@ -1057,13 +1041,12 @@ class MessageSearchTest {
 
     @Test
     void historyTellsWhatEachGroupDidWithAnExpiredMessage() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.send(sendRequest(Message.newBuilder()
                 .setTopic(resource("orders"))
                 .setSystemProperties(SystemProperties.newBuilder().setMessageId(id(1)))
                 .putUserProperties("ARGOSY_TTL_MS", "1000")
                 .setBody(ByteString.copyFromUtf8("body"))));
-        leader.commit(new CreateTopic(1, "%DLQ%b", 1, CreateTopic.RETENTION_DEFAULT));
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "%DLQ%b", 1, CreateTopic.RETENTION_DEFAULT));
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
         long now = leader.nowMillis.addAndGet(1000);
@@ -1095,7 +1078,6 @@ class MessageSearchTest {
 
     @Test
     void seekDoesNotAppearInTheHistoryOfUnaffectedMessages() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
@@ -1131,7 +1113,6 @@ class MessageSearchTest {
 
     @Test
     void transactionIsRecognizedIfOnlyItsEndIsInTheLog() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
         sendDelayed(2, 1);

@@ -10,14 +10,11 @@ import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.Accuracy;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.DelayedCount;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,11 +26,6 @@ final class PendingMessageCounterTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final PendingMessageCounter counter = new PendingMessageCounter(leader.pendingTable, 1);
-
-    @BeforeEach
-    void enableFeatures() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-    }
 
     @ParameterizedTest
     @CsvSource({"1, 1, EXACT", "20, 20, INCLUDES_RECALLED", "25, 20, TRUNCATED"})

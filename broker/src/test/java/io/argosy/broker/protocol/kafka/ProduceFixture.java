@@ -9,8 +9,6 @@ import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
@@ -48,7 +46,6 @@ abstract class ProduceFixture {
 
     @BeforeEach
     void start() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "t", 128, Duration.ofDays(30)));
         leader.commit(new CreateTopic(1, "other", 1, Duration.ofDays(30)));
         var self = new ReplicaId(1);

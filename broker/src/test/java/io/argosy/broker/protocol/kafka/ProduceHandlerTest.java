@@ -19,7 +19,6 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TopicPermission;
@@ -91,7 +90,7 @@ class ProduceHandlerTest {
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        leader.commit(new RaiseFeatureLevel(1, test.getTags().contains("level-20") ? 20 : Feature.LEVEL_SUPPORTED));
+        leader.startAtLevel(test.getTags().contains("level-20") ? 20 : Feature.LEVEL_SUPPORTED);
         leader.commit(new CreateTopic(1, "t", 8, Duration.ofDays(30)));
         FakeCluster cluster = new FakeCluster();
         KafkaHandlerTable handlers = new KafkaHandlerTable();

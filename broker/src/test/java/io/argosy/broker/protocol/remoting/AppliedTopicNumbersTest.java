@@ -3,7 +3,6 @@ package io.argosy.broker.protocol.remoting;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import org.junit.jupiter.api.Test;
@@ -15,10 +14,10 @@ class AppliedTopicNumbersTest {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         AppliedTopicNumbers numbers = new AppliedTopicNumbers("g1", leader.topics, leader.features);
 
-        leader.commit(new RaiseFeatureLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level() - 1));
+        leader.startAtLevel(Feature.OFFSET_IDS_WITH_TOPIC.level() - 1);
         assertThat(numbers.areEnabled()).isFalse();
 
-        leader.commit(new RaiseFeatureLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level()));
+        leader.raiseLevel(Feature.OFFSET_IDS_WITH_TOPIC.level());
         assertThat(numbers.areEnabled()).isTrue();
     }
 }

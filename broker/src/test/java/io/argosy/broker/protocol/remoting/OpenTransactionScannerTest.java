@@ -8,8 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v1.ClassicProperty;
@@ -21,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,11 +31,6 @@ final class OpenTransactionScannerTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private long nowNanos;
     private long clockErrorMillis;
-
-    @BeforeEach
-    void raiseFeatureLevel() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-    }
 
     private OpenTransactionScanner newScanner(int rowsMax) {
         return new OpenTransactionScanner(

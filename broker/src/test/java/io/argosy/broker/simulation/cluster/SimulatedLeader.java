@@ -117,7 +117,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                         loop,
                         new ByteBudget(1 << 20, Integer.MAX_VALUE),
                         memory,
-                        feature -> true,
+                        replica.features::isOn,
                         Duration.ofDays(3),
                         loop),
                 new ConsumeService.Collaborators(

@@ -20,6 +20,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateLayoutVersion;
 import io.argosy.proto.v1.BackupInfo;
@@ -136,7 +137,12 @@ final class Primary implements ScheduledTaskThread {
         var membership =
                 new Membership(simulation.newUuid(), List.of(new RaftMember(new ReplicaId(1), simulation.newUuid())));
         Primary primary = new Primary(
-                site, new ObservedStore(simulation), new History(), membership, new InMemoryStateStore(), List.of());
+                site,
+                new ObservedStore(simulation),
+                new History(),
+                membership,
+                new InMemoryStateStore(Feature.LEVEL_FIRST),
+                List.of());
 
         primary.changeUsers();
         return primary;

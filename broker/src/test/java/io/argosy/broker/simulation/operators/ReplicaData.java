@@ -7,6 +7,7 @@ import io.argosy.archive.Timeline;
 import io.argosy.broker.restore.ReplayStorage;
 import io.argosy.broker.restore.ReplayTarget;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.raft.EntryType;
@@ -58,13 +59,14 @@ final class ReplicaData implements ReplayTarget {
             // All replicas share the directory, and an earlier download must not stand in for a corrupt object.
             Files.deleteIfExists(directory.resolve("state"));
             timeline.downloadCheckpoint(checkpoint, directory, doneBytes);
-            downloadedState = Optional.of(new InMemoryStateStore());
+            downloadedState = Optional.of(new InMemoryStateStore(Feature.LEVEL_FIRST));
             downloadedState.get().restore(directory);
         }
 
         @Override
         public ReplayTarget create(Membership membership, LogPosition base, boolean fromDownload) {
-            InMemoryStateStore store = fromDownload ? downloadedState.orElseThrow() : new InMemoryStateStore();
+            InMemoryStateStore store =
+                    fromDownload ? downloadedState.orElseThrow() : new InMemoryStateStore(Feature.LEVEL_FIRST);
             data = Optional.of(new ReplicaData(membership, store, base));
             return open();
         }

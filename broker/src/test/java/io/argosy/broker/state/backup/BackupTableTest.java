@@ -12,10 +12,8 @@ import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -130,7 +128,6 @@ final class BackupTableTest {
 
     @Test
     void shorterRestoreWindowKeepsBackupGapsDuringItsGracePeriod() {
-        apply(new RaiseFeatureLevel(1, Feature.BACKUP_WINDOW_GRACE.level()));
         enableBackup();
         apply(new TrimLog(2, 60));
         recordBackupProgress(2, 1, 80, 75);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 final class FeatureLevelTest {
 
-    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final InMemoryStateStore store = new InMemoryStateStore(Feature.LEVEL_FIRST);
     private final LeaderFixture leader = new LeaderFixture(store);
 
     @Test

@@ -10,10 +10,8 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
-import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
@@ -46,9 +44,14 @@ class DeletionCountsTest {
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final LeaderFixture leader = new LeaderFixture(store);
     private final long now = leader.nowMillis.get();
+    private int firstLevel = Feature.LEVEL_SUPPORTED;
+
+    private void startAtLevel(int level) {
+        firstLevel = level;
+        leader.startAtLevel(level);
+    }
 
     private void createTopic(String topic, int queues) {
-        leader.commit(new RaiseFeatureLevel(now, Feature.DELETION_COUNTS.level()));
         leader.commit(new CreateTopic(now, topic, queues, RETENTION));
     }
 
@@ -66,7 +69,7 @@ class DeletionCountsTest {
     }
 
     private void trim() {
-        leader.commit(new TrimLog(now, Long.MAX_VALUE));
+        TrimFixture.deleteAll(leader);
     }
 
     private void updateProgress(String group, int queueId, ProgressChange... changes) {
@@ -83,7 +86,7 @@ class DeletionCountsTest {
 
     /** Checks the leader, a restarted replica, and one that applies the whole log in one call, after a full disk. */
     private void assertCounts(long ofTopic, String group, Long... ofQueues) {
-        InMemoryStateStore other = new InMemoryStateStore();
+        InMemoryStateStore other = new InMemoryStateStore(firstLevel);
         ReplicatedState follower = ReplicatedState.of(other);
         other.setDiskFull(true);
         assertThatThrownBy(() -> follower.machine().apply(leader.raft.entries()))
@@ -142,7 +145,7 @@ class DeletionCountsTest {
         publish(0, 5);
         updateProgress(
                 "billing", 0, new Opened(0), new Leased(0, 2, new Lease(1, Long.MAX_VALUE, 1, "client", 0, false)));
-        leader.commit(new TrimLog(now + RETENTION.toMillis() + 1, 0));
+        TrimFixture.deleteExpired(leader, now + RETENTION.toMillis() + 1);
         assertCounts(0, "billing", 5L);
 
         updateProgress("billing", 0, new Acked(0, 1), new Advanced(5));
@@ -186,6 +189,20 @@ class DeletionCountsTest {
         createTopic("%DLQ%billing", 1);
         publish(0, 5);
         updateProgress("alerts", 0, new Opened(0), new Acked(0, 5));
+        TrimFixture.moveAndTrimWholeLog(leader);
+        assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(TOPIC)).isZero();
+
+        TrimFixture.deleteExpired(leader, now + RETENTION.toMillis() + 1);
+
+        assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(TOPIC)).isEqualTo(5);
+    }
+
+    @Test
+    void savedDeadLettersCountAsUnreadWhenTheyAreReleased() {
+        startAtLevel(Feature.HISTORY_FILES.level() - 1);
+        createTopic("%DLQ%billing", 1);
+        publish(0, 5);
+        updateProgress("alerts", 0, new Opened(0), new Acked(0, 5));
 
         TrimFixture.saveMessagesAndTrimWholeLog(leader);
         assertThat(leader.messages(TOPIC, 0)).hasSize(5);
@@ -210,6 +227,7 @@ class DeletionCountsTest {
 
     @Test
     void countsArePersistedOnlyFromFeatureLevel17AndStartEqualOnAllReplicas() {
+        startAtLevel(Feature.DELETION_COUNTS.level() - 1);
         leader.commit(new CreateTopic(now, "orders", 1, RETENTION));
         publishAndTrim(0, 1);
         updateProgress("billing", 0, new Opened(1));
@@ -221,13 +239,14 @@ class DeletionCountsTest {
                 .containsExactly(6L);
         assertThat(storedCounts()).isEmpty();
 
-        leader.commit(new RaiseFeatureLevel(now, Feature.DELETION_COUNTS.level()));
+        leader.raiseLevel(Feature.DELETION_COUNTS.level());
 
         assertCounts(0, "billing", 4L);
     }
 
     @Test
     void trimVisitsOnlyAFewOf50000Queues() {
+        startAtLevel(Feature.HISTORY_FILES.level() - 1);
         createTopic("orders", 50_000);
         updateProgress("billing", 0, new Opened(0));
         for (int queueId = 0; queueId < 50_000; queueId += 100) {

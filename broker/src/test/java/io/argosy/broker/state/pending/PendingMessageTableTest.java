@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
@@ -16,7 +17,6 @@ import io.argosy.broker.state.command.ExpirePendingOutcomes;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
@@ -50,11 +50,11 @@ class PendingMessageTableTest {
     private static final long HALF_MESSAGE_DUE_MILLIS = 0;
     private static final int PENDING_IN_LOG_FEATURE_LEVEL = Feature.PENDING_IN_LOG.level();
 
-    private final LeaderFixture leader = leader(PENDING_IN_LOG_FEATURE_LEVEL);
+    private final LeaderFixture leader = leader(Feature.LEVEL_SUPPORTED);
 
     private static LeaderFixture leader(int level) {
         LeaderFixture made = new LeaderFixture(new InMemoryStateStore());
-        made.commit(new RaiseFeatureLevel(NOW, level));
+        made.startAtLevel(level);
         made.commit(new CreateTopic(NOW, "bills", 1, Duration.ofDays(3)));
         return made;
     }
@@ -130,12 +130,12 @@ class PendingMessageTableTest {
                 + "0000" + "0000" + "00030000";
         assertThat(rows(leader.store))
                 .containsExactly(
-                        "02" + "0000000000001002" + "0000000000040000" + "00 " + ofDelayed,
-                        "04" + "0000018bcfe56800" + "0000000000030000" + "00 " + ofHalves,
-                        "05" + "0000000000000003 " + ofHalves,
-                        "05" + "0000000000000004 " + ofDelayed,
-                        "06" + "0000000000000003 ",
-                        "06" + "0000000000000004 ");
+                        "02" + "0000000000001002" + "0000000000030000" + "00 " + ofDelayed,
+                        "04" + "0000018bcfe56800" + "0000000000020000" + "00 " + ofHalves,
+                        "05" + "0000000000000002 " + ofHalves,
+                        "05" + "0000000000000003 " + ofDelayed,
+                        "06" + "0000000000000002 ",
+                        "06" + "0000000000000003 ");
     }
 
     @Test
@@ -177,11 +177,11 @@ class PendingMessageTableTest {
         PendingMessage second = loadPending(leader, ticket + 1);
         leader.commit(copyToStoreCommand(NOW, loadPending(leader, ticket)));
 
-        leader.commit(new TrimLog(NOW, index + 1));
+        TrimFixture.deleteUpTo(leader, index + 1);
         assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
 
         leader.commit(copyToStoreCommand(NOW, second));
-        leader.commit(new TrimLog(NOW, index + 1));
+        TrimFixture.deleteUpTo(leader, index + 1);
         assertThat(leader.queues.trimIndex()).isEqualTo(index + 1);
         assertThat(leader.pendingTable.find(ticket + 1)).contains(second);
     }
@@ -261,6 +261,7 @@ class PendingMessageTableTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4})
     void bothStorageLayoutsBehaveAlikeRegardlessOfBatching(int seed) {
+        leader.startAtLevel(PENDING_IN_LOG_FEATURE_LEVEL);
         Random random = new Random(seed);
         LeaderFixture model = leader(PENDING_IN_LOG_FEATURE_LEVEL - 1);
         List<PendingMessage> all = new ArrayList<>();
@@ -301,7 +302,7 @@ class PendingMessageTableTest {
         }
         assertThat(leader.queues.maxOffset(1, 0)).isPositive().isEqualTo(model.queues.maxOffset(1, 0));
 
-        InMemoryStateStore store = new InMemoryStateStore();
+        InMemoryStateStore store = new InMemoryStateStore(PENDING_IN_LOG_FEATURE_LEVEL);
         ReplicatedState follower = ReplicatedState.of(store);
         List<LogEntry> log = leader.raft.entries();
         for (int from = 0, to; from < log.size(); from = to) {

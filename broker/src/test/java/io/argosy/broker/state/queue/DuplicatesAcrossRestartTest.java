@@ -6,6 +6,7 @@ import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendResultEntry;
@@ -39,6 +40,7 @@ class DuplicatesAcrossRestartTest {
         List<LogEntry> log;
         try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store);
+            leader.raiseLevel(Feature.LEVEL_SUPPORTED);
             for (int id = 0; id < 60; id++) {
                 assertThat(send(leader, id)).isEqualTo(id / 3);
                 if (id == 29) {
@@ -49,7 +51,7 @@ class DuplicatesAcrossRestartTest {
         }
 
         try (RocksStateStore store = openStore()) {
-            assertThat(store.appliedIndex()).isEqualTo(31);
+            assertThat(store.appliedIndex()).isEqualTo(32);
             LeaderFixture leader = new LeaderFixture(store, log);
             for (int id = 0; id < 60; id++) {
                 assertThat(send(leader, id)).isEqualTo(id / 3);
@@ -63,6 +65,7 @@ class DuplicatesAcrossRestartTest {
         List<LogEntry> log;
         try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store);
+            leader.raiseLevel(Feature.LEVEL_SUPPORTED);
             for (int id = 0; id < 300; id++) {
                 send(leader, id);
                 leader.nowMillis.addAndGet(500);
@@ -92,6 +95,7 @@ class DuplicatesAcrossRestartTest {
         List<LogEntry> log;
         try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store);
+            leader.raiseLevel(Feature.LEVEL_SUPPORTED);
             assertThat(leader.send(three).getEntriesList())
                     .extracting(SendResultEntry::getOffset)
                     .containsExactly(0L, 1L, 2L);

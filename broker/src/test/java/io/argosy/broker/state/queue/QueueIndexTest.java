@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.leader.retention.AtEachRetentionLevel;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -67,6 +70,7 @@ class QueueIndexTest {
 
     @Test
     void minimumOffsetLookupAvoidsUnnecessaryIndexScans() {
+        store.setFeatureLevel(Feature.HISTORY_FILES.level() - 1);
         AtomicInteger backwardSeeks = new AtomicInteger();
         LeaderFixture counted =
                 new LeaderFixture(countingProxy(StateStore.class, store, "scanBackwards", backwardSeeks));
@@ -96,6 +100,7 @@ class QueueIndexTest {
 
     @Test
     void minimumOffsetsOfManyShortQueuesShareTheirScans() {
+        store.setFeatureLevel(Feature.HISTORY_FILES.level() - 1);
         AtomicInteger scans = new AtomicInteger();
         LeaderFixture counted = new LeaderFixture(countingProxy(StateStore.class, store, "scan", scans));
         counted.commit(new CreateTopic(1, "orders", 200, Duration.ofHours(1)));
@@ -256,8 +261,9 @@ class QueueIndexTest {
         assertThat(leader.queues.offsetAt(TOPIC, 1, 5)).isZero();
     }
 
-    @Test
-    void trimMovesTheFirstOffsetOfEveryQueue() {
+    @AtEachRetentionLevel
+    void trimMovesTheFirstOffsetOfEveryQueue(int level) {
+        leader.startAtLevel(level);
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         publish(1, 10, 2);
@@ -265,7 +271,7 @@ class QueueIndexTest {
         publish(0, 30, 2);
         publish(2, 30, 1);
 
-        leader.commit(new TrimLog(40, index));
+        TrimFixture.deleteUpTo(leader, index);
 
         assertThat(leader.queues.minOffset(TOPIC, 0)).isEqualTo(5);
         assertThat(leader.queues.minOffset(TOPIC, 1)).isEqualTo(2);
@@ -277,24 +283,26 @@ class QueueIndexTest {
                 .containsExactly(5L);
     }
 
-    @Test
-    void expiryAdvancesTheFirstOffsetOfShortRetentionTopics() {
+    @AtEachRetentionLevel
+    void expiryAdvancesTheFirstOffsetOfShortRetentionTopics(int level) {
+        leader.startAtLevel(level);
         createTopic(Duration.ofSeconds(10));
         publish(0, 10_000, 1);
         publish(0, 14_000, 1);
         publish(0, 15_000, 1);
 
-        leader.commit(new TrimLog(25_000, 0));
+        TrimFixture.deleteExpired(leader, 25_000);
 
         assertThat(leader.queues.minOffset(TOPIC, 0)).isEqualTo(2);
     }
 
-    @Test
-    void offsetsContinueAfterEverythingWasTrimmedAndAfterARestart() {
+    @AtEachRetentionLevel
+    void offsetsContinueAfterEverythingWasTrimmedAndAfterARestart(int level) {
+        leader.startAtLevel(level);
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
-        leader.commit(new TrimLog(20, publish(0, 10, 3)));
-        leader.commit(new TrimLog(20, 1));
+        TrimFixture.deleteUpTo(leader, publish(0, 10, 3));
+        TrimFixture.deleteUpTo(leader, 1);
         store.flush();
 
         LeaderFixture restarted = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
@@ -305,15 +313,16 @@ class QueueIndexTest {
                 .isEqualTo(6);
     }
 
-    @Test
+    @AtEachRetentionLevel
     @Tag("R59")
-    void firstOffsetIsTheSameIfATrimIsAppliedInTheSameBatch() {
+    void firstOffsetIsTheSameIfATrimIsAppliedInTheSameBatch(int level) {
+        leader.startAtLevel(level);
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         store.flush();
         long second = publish(0, 20, 3);
         publish(0, 30, 3);
-        leader.commit(new TrimLog(40, second));
+        TrimFixture.deleteUpTo(leader, second);
         assertThat(leader.queues.minOffset(TOPIC, 0)).isEqualTo(6);
 
         LeaderFixture inOneRun = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
@@ -321,15 +330,16 @@ class QueueIndexTest {
         assertThat(inOneRun.queues.minOffset(TOPIC, 0)).isEqualTo(6);
     }
 
-    @Test
-    void trimRemovesAllIndexKeysExceptTheLast() {
+    @AtEachRetentionLevel
+    void trimRemovesAllIndexKeysExceptTheLast(int level) {
+        leader.startAtLevel(level);
         createTopic(Duration.ofHours(1));
         for (int i = 0; i < 50; i++) {
             publish(i % 2, 10, 1);
         }
         long last = leader.raft.entries().size();
 
-        leader.commit(new TrimLog(20, last));
+        TrimFixture.deleteUpTo(leader, last);
         leader.commit(new CreateTopic(20, "other", 1, Duration.ofHours(1)));
 
         int[] keys = new int[1];

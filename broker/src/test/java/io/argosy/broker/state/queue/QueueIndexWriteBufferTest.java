@@ -8,6 +8,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.store.BrokerStateMachine;
@@ -167,7 +168,7 @@ class QueueIndexWriteBufferTest {
     @ValueSource(longs = {1, 2, 3})
     void rowIsRemovedOnlyWhenAllItsRangesAreTrimmed(long seed) {
         Random random = new Random(seed);
-        Replica replica = Replica.create(new InMemoryStateStore(), LIMITS);
+        Replica replica = Replica.create(new InMemoryStateStore(Feature.HISTORY_FILES.level() - 1), LIMITS);
         appendEntry(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
         long trimIndex = 0;
         for (int step = 0; step < 400; step++) {

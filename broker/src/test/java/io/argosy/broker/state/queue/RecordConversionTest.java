@@ -17,7 +17,6 @@ import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
@@ -65,7 +64,6 @@ class RecordConversionTest {
 
     @BeforeEach
     void createTopic() {
-        leader.commit(new RaiseFeatureLevel(STORED_MILLIS, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(STORED_MILLIS, TOPIC, 2, Duration.ofDays(1)));
     }
 
@@ -236,6 +234,7 @@ class RecordConversionTest {
 
     @Test
     void partlyReadBatchOfASharedEntryIsSavedByteForByte() {
+        leader.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         leader.commit(command(1, numbered(2)));
         TestRecordBatch batch = numbered(5).codec(RecordCodec.GZIP).producer(7, 0, 0);
         ByteBuffer shared = PublishRecords.encodeAll(List.of(command(0, numbered(3)), command(1, batch)));

@@ -6,8 +6,6 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
@@ -40,7 +38,6 @@ class RecordTimesTest {
     @Test
     void otherMessagesStoreRecordTimesOnlyWhileARecordIsAheadOfThem() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(1)));
         leader.commit(messageAt(10));
         leader.commit(messageAt(10));

@@ -7,7 +7,6 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TrimLog;
@@ -46,6 +45,11 @@ class RestoreApplierTest {
     void createTopic() {
         apply(new CreateTopic(DAY, "orders", 1, Duration.ofDays(1)));
         topicId = state.topics().topic("orders").orElseThrow().topicId();
+    }
+
+    private void startAtLevel(int level) {
+        store.setFeatureLevel(level);
+        state.features().reload(store);
     }
 
     private void apply(Command command) {
@@ -106,6 +110,7 @@ class RestoreApplierTest {
 
     @Test
     void restoredMessagesExpireOnlyADayAfterTheRestore() {
+        startAtLevel(Feature.HISTORY_FILES.level() - 1);
         publish(DAY);
         restore(10 * DAY, 1000);
 
@@ -120,6 +125,7 @@ class RestoreApplierTest {
 
     @Test
     void trimsBySizeContinueAfterARestore() {
+        startAtLevel(Feature.HISTORY_FILES.level() - 1);
         publish(DAY);
         long firstMessage = logIndex;
         publish(DAY);
@@ -156,7 +162,6 @@ class RestoreApplierTest {
 
     @Test
     void offsetsEndWhereTheirEpochWasUndone() {
-        apply(new RaiseFeatureLevel(DAY, Feature.RESTORE_POINTS.level()));
         int first = state.restores().points().epoch();
         publish(DAY);
         restore(DAY, 1000);
@@ -178,7 +183,7 @@ class RestoreApplierTest {
 
     @Test
     void noEpochIsStoredAtAnOlderFeatureLevel() {
-        apply(new RaiseFeatureLevel(DAY, Feature.RESTORE_POINTS.level() - 1));
+        startAtLevel(Feature.RESTORE_POINTS.level() - 1);
         restore(DAY, 1000);
 
         assertThat(state.restores().points().inCurrentEpoch(new CommittedOffset(9, "", 1), topicId, 0))

@@ -63,6 +63,11 @@ class SettingsSynchronizerTest {
             apply(new CreateTopic(NOW, "t", 2, Duration.ofDays(3)));
         }
 
+        void startAtLevel(int level) {
+            store.setFeatureLevel(level);
+            state.features().reload(store);
+        }
+
         void apply(Command command) {
             state.machine().apply(List.of(LogEntry.of(++logIndex, 1, EntryType.COMMAND, command.encode())));
         }
@@ -446,7 +451,7 @@ class SettingsSynchronizerTest {
     @ParameterizedTest
     @CsvSource({"17, true", "18, false"})
     void copyThatIsCommittedAfterADeletionDoesNotUndoIt(int level, boolean recreated) {
-        otherGroup.apply(new RaiseFeatureLevel(NOW, level));
+        otherGroup.startAtLevel(level);
         otherGroup.setMaxAttempts("g", 3, 10);
         firstGroup.setMaxAttempts("g", 4, 20);
         Command copy =
@@ -512,7 +517,7 @@ class SettingsSynchronizerTest {
         Optional<Duration> timeout = Optional.of(Duration.ofMinutes(1));
         firstGroup.apply(new ConfigureConsumerGroup(
                 NOW, "g", ConsumerGroupSettings.NONE.ackTimeout(timeout).withChangeTime(NOW)));
-        otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level() - 1));
+        otherGroup.startAtLevel(Feature.ACK_TIMEOUT.level() - 1);
         assertThat(otherGroup.syncFrom(firstGroup)).isZero();
 
         otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level()));

@@ -7,15 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.pending.PendingMessageTable;
-import io.argosy.broker.state.queue.PublishApplier;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -48,16 +48,8 @@ class BrokerStateMachineTest {
     private record Replica(StateStore store, TopicTable topics, QueueIndex queues, BrokerStateMachine machine) {
 
         static Replica create(StateStore store) {
-            TopicTable topics = new TopicTable(store);
-            QueueIndex queues = new QueueIndex(store, topics);
-            PublishApplier publishApplier = new PublishApplier(
-                    store,
-                    topics,
-                    queues,
-                    new PendingMessageTable(store, new FeatureLevel(store)),
-                    new FeatureLevel(store));
-            return new Replica(
-                    store, topics, queues, new BrokerStateMachine(store, List.of(topics, queues, publishApplier)));
+            ReplicatedState state = ReplicatedState.of(store);
+            return new Replica(store, state.topics(), state.queues(), state.machine());
         }
     }
 
@@ -172,7 +164,7 @@ class BrokerStateMachineTest {
     }
 
     private static StateStore inMemoryStore() {
-        return new InMemoryStateStore();
+        return new InMemoryStateStore(Feature.LEVEL_FIRST);
     }
 
     @Test
@@ -281,12 +273,14 @@ class BrokerStateMachineTest {
         for (int i = 1; i <= entries; i++) {
             now += random.nextInt(200) == 0 ? random.nextInt(70_000) : random.nextInt(300) - 50;
             int roll = random.nextInt(100);
-            if (roll < 3) {
+            if (roll < 3 && i != 10) {
                 log.add(LogEntry.of(i, 1 + i / 500, EntryType.NOOP, ByteBuffer.allocate(0)));
                 continue;
             }
             Command command;
-            if (i <= 3 || roll < 8) {
+            if (i == 10) {
+                command = new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED);
+            } else if (i <= 3 || roll < 8) {
                 command = new CreateTopic(
                         now,
                         "topic" + random.nextInt(6),

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.store;
 
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.StateMachine.NoSpaceException;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
@@ -60,17 +61,38 @@ public final class InMemoryStateStore implements StateStore {
         }
     }
 
+    /** Creates the store of a new broker group that has reached the current feature level. */
     public InMemoryStateStore() {
-        this(new FileSystemDisk());
+        this(Feature.LEVEL_SUPPORTED);
     }
 
-    /** @param disk where snapshots are written to and read from */
+    /** Creates a store that starts at a feature level, without a log entry that raises it. */
+    public InMemoryStateStore(int featureLevel) {
+        this(new FileSystemDisk());
+        setFeatureLevel(featureLevel);
+    }
+
+    /**
+     * Creates an empty store, whose feature level comes from the log as in production.
+     *
+     * @param disk where snapshots are written to and read from
+     */
     public InMemoryStateStore(Disk disk) {
         this.disk = disk;
         for (Family family : Family.values()) {
             columnFamilies.put(family, new TreeMap<>(Arrays::compareUnsigned));
             flushedColumnFamilies.put(family, new TreeMap<>(Arrays::compareUnsigned));
         }
+    }
+
+    /** Replaces the stored feature level durably. Call it before other threads use the store. */
+    public void setFeatureLevel(int level) {
+        Optional<byte[]> value = level == Feature.LEVEL_FIRST
+                ? Optional.empty()
+                : Optional.of(ByteBuffer.allocate(4).putInt(level).array());
+        var change = new Change(Family.META, StateLayoutVersion.key(), value, Optional.empty());
+        change.applyTo(columnFamilies);
+        change.applyTo(flushedColumnFamilies);
     }
 
     @Override

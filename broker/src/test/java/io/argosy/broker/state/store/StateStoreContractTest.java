@@ -3,6 +3,7 @@ package io.argosy.broker.state.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.StateStore.Batch;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.wire.testing.Background;
@@ -25,7 +26,7 @@ class StateStoreContractTest {
 
     abstract static class Contract {
 
-        private StateStore store = new InMemoryStateStore();
+        private StateStore store = new InMemoryStateStore(Feature.LEVEL_FIRST);
 
         abstract StateStore open();
 
@@ -188,7 +189,7 @@ class StateStoreContractTest {
 
         @Override
         StateStore open() {
-            return new InMemoryStateStore();
+            return new InMemoryStateStore(Feature.LEVEL_FIRST);
         }
 
         @Override

@@ -7,10 +7,8 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.MergeDirectory;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
@@ -51,7 +49,6 @@ class ProducerTransactionTableTest {
 
     @BeforeEach
     void createTopic() {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 2, Duration.ofDays(3)));
     }
 
