@@ -29,9 +29,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Uses each kind of message and consumer of the Argosy Java client on new topics, and checks the results. It also runs
- * in a {@link ReleaseClassLoader}, so it may use only the public API of {@link Release#LEVEL_20}.
+ * in a {@link ReleaseClassLoader}, so it may use only the public API of the release with the given feature level, 20 or higher.
  */
-public record ArgosyClientProgram(String endpoints, String superuser, String secret) implements Runnable {
+public record ArgosyClientProgram(String endpoints, String superuser, String secret, int featureLevel)
+        implements Runnable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int TOPIC_NOT_FOUND = 40402;
@@ -40,8 +41,8 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
     Runnable withClientOf(ClassLoader release) throws ReflectiveOperationException {
         return release.loadClass(getClass().getName())
                 .asSubclass(Runnable.class)
-                .getConstructor(String.class, String.class, String.class)
-                .newInstance(endpoints, superuser, secret);
+                .getConstructor(String.class, String.class, String.class, int.class)
+                .newInstance(endpoints, superuser, secret, featureLevel);
     }
 
     @Override
@@ -61,6 +62,9 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
             retryOrderedMessages(client, producer);
             receiveTransactionalAndDelayedMessages(client, producer);
             receiveByPriority(client, producer);
+            if (featureLevel >= 21) {
+                receiveTombstone(client, producer);
+            }
             assertThatThrownBy(() -> client.admin().alterTopic("missing", new TopicOptions().queues(2)))
                     .isInstanceOfSatisfying(
                             ArgosyException.Refused.class,
@@ -69,7 +73,8 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
     }
 
     private static void pullCompressedMessages(ArgosyClient client) {
-        String name = createTopicAndGroup(client, TopicOptions.Type.NORMAL, 1);
+        String name = createTopicAndGroup(
+                client, new TopicOptions().type(TopicOptions.Type.NORMAL).queues(1));
         String body = "compressible ".repeat(500);
         List<String> ids = new ArrayList<>();
         for (Compression compression : List.of(Compression.NONE, Compression.LZ4, Compression.ZSTD)) {
@@ -100,7 +105,8 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
     }
 
     private static void pushFilteredMessages(ArgosyClient client, Producer producer) {
-        String name = createTopicAndGroup(client, TopicOptions.Type.NORMAL, 2);
+        String name = createTopicAndGroup(
+                client, new TopicOptions().type(TopicOptions.Type.NORMAL).queues(2));
         for (String size : List.of("1", "2", "3", "4")) {
             producer.sendOneWay(message(name, size).property("size", size).build());
         }
@@ -120,7 +126,8 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
     }
 
     private static void retryOrderedMessages(ArgosyClient client, Producer producer) {
-        String name = createTopicAndGroup(client, TopicOptions.Type.FIFO, 1);
+        String name = createTopicAndGroup(
+                client, new TopicOptions().type(TopicOptions.Type.FIFO).queues(1));
         producer.send(message(name, "first").messageGroup("order").build());
         producer.send(message(name, "second").messageGroup("order").build());
         try (SimpleConsumer consumer = simpleConsumer(client, name)) {
@@ -133,7 +140,8 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
     }
 
     private static void receiveTransactionalAndDelayedMessages(ArgosyClient client, Producer producer) {
-        String name = createTopicAndGroup(client, TopicOptions.Type.NORMAL, 1);
+        String name = createTopicAndGroup(
+                client, new TopicOptions().type(TopicOptions.Type.NORMAL).queues(1));
         try (SimpleConsumer consumer = simpleConsumer(client, name)) {
             producer.sendInTransaction(message(name, "rolled back").build()).rollback();
             producer.sendInTransaction(message(name, "committed").build()).commit();
@@ -155,7 +163,8 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
     }
 
     private static void receiveByPriority(ArgosyClient client, Producer producer) {
-        String name = createTopicAndGroup(client, TopicOptions.Type.PRIORITY, 2);
+        String name = createTopicAndGroup(
+                client, new TopicOptions().type(TopicOptions.Type.PRIORITY).queues(2));
         producer.send(message(name, "low").priority(0).ttl(Duration.ofHours(1)).build());
         Message high = message(name, "high").priority(1).id("chosen").build();
         SendReceipt original = producer.send(high);
@@ -166,10 +175,24 @@ public record ArgosyClientProgram(String endpoints, String superuser, String sec
         }
     }
 
+    private static void receiveTombstone(ArgosyClient client, Producer producer) {
+        String name = createTopicAndGroup(
+                client, new TopicOptions().queues(1).cleanupPolicy(TopicOptions.CleanupPolicy.COMPACT));
+        producer.send(message(name, "value").keys("key").build());
+        producer.send(Message.tombstone(name, "key").build());
+        assertThat(client.isCompacted(name)).isTrue();
+        try (SimpleConsumer consumer = simpleConsumer(client, name)) {
+            consumer.ack(expect(consumer, "value"));
+            ReceivedMessage tombstone = expect(consumer, "");
+            assertThat(tombstone.isTombstone()).isTrue();
+            assertThat(tombstone.keys()).containsExactly("key");
+        }
+    }
+
     /** Returns the name that the new topic and the new consumer group share. */
-    private static String createTopicAndGroup(ArgosyClient client, TopicOptions.Type type, int queues) {
+    private static String createTopicAndGroup(ArgosyClient client, TopicOptions options) {
         String name = "program-" + UUID.randomUUID();
-        client.admin().createTopic(name, new TopicOptions().type(type).queues(queues));
+        client.admin().createTopic(name, options);
         client.admin().createGroup(name, new GroupOptions());
         return name;
     }

@@ -26,6 +26,14 @@ final class KafkaRoundTrips implements AutoCloseable {
 
     KafkaRoundTrips(TestCluster cluster, String superuser, String secret) {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
+        Map<String, Object> settings = new HashMap<>(loginSettings(cluster, superuser, secret));
+        producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+        settings.putAll(Map.of("group.id", TOPIC, "auto.offset.reset", "earliest", "enable.auto.commit", "false"));
+        consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+        consumer.subscribe(List.of(TOPIC));
+    }
+
+    static Map<String, Object> loginSettings(ProcessCluster cluster, String superuser, String secret) {
         Map<String, Object> settings = new HashMap<>();
         settings.put("bootstrap.servers", KafkaTopics.bootstrapServers(cluster));
         settings.put("security.protocol", "SASL_PLAINTEXT");
@@ -34,10 +42,7 @@ final class KafkaRoundTrips implements AutoCloseable {
                 "sasl.jaas.config",
                 "org.apache.kafka.common.security.scram.ScramLoginModule required username='%s' password='%s';"
                         .formatted(superuser, secret));
-        producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
-        settings.putAll(Map.of("group.id", TOPIC, "auto.offset.reset", "earliest", "enable.auto.commit", "false"));
-        consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
-        consumer.subscribe(List.of(TOPIC));
+        return settings;
     }
 
     /** Sends a record, checks that only this record arrives, and commits its offset. */

@@ -41,7 +41,7 @@ import org.apache.kafka.common.utils.Utils;
 final class KafkaTopics {
     private KafkaTopics() {}
 
-    static String bootstrapServers(TestCluster cluster) {
+    static String bootstrapServers(ProcessCluster cluster) {
         return IntStream.rangeClosed(1, cluster.replicaCount())
                 .mapToObj(cluster::replicaAddress)
                 .collect(Collectors.joining(","));

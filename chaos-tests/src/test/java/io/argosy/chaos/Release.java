@@ -10,21 +10,24 @@ import java.util.zip.GZIPInputStream;
 /** Earlier releases whose brokers can run beside current brokers. */
 enum Release {
     /** With users, quotas and an audit, and the cluster secret as it was first used. */
-    LEVEL_7("release-7"),
+    LEVEL_7(7),
 
     /** The last release whose push leases always last three hours. */
-    LEVEL_10("release-10"),
+    LEVEL_10(10),
 
     /** With continuous backup, and topic reserves. */
-    LEVEL_16("release-16"),
+    LEVEL_16(16),
 
     /** With Kafka clients, priorities and expiry. It includes its name server and its Java client. */
-    LEVEL_20("release-20");
+    LEVEL_20(20),
 
-    private final String directory;
+    /** With history files, compaction and Kafka transactions. It includes its name server and its Java client. */
+    LEVEL_21(21);
 
-    Release(String directory) {
-        this.directory = directory;
+    final int featureLevel;
+
+    Release(int featureLevel) {
+        this.featureLevel = featureLevel;
     }
 
     /** Returns a jar with their classes, for {@code CHAOS_RELEASE}. */
@@ -38,6 +41,7 @@ enum Release {
     }
 
     private Path unpackJar(String name) throws IOException {
+        String directory = "release-" + featureLevel;
         String resource = "/" + directory + "/" + name + ".jar.gz";
         Path work = Files.createDirectories(TestCluster.workPath());
         Path jar = Files.createTempFile(work, directory, ".jar");

@@ -225,16 +225,20 @@ class UpgradeIT {
     }
 
     @Test
-    void clientsAndServersOfFeatureLevel20WorkWithCurrentOnes() throws Exception {
-        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_20);
+    void clientsServersAndAnOpenTransactionOfFeatureLevel21WorkWithCurrentOnes() throws Exception {
+        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_21);
                 SingleJvmCluster cluster = SingleJvmCluster.start("upgrade-in-one-jvm", release)) {
-            raiseFeatureLevelTo(cluster, 20);
+            raiseFeatureLevelTo(cluster, 21);
             Secrets secrets = enableAccessControl(cluster);
-            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser());
+            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser(), 21);
 
             program.run();
             cluster.restartNameServers();
-            upgradeWithAccessControl(cluster, secrets.user(), TestCluster.REQUEST_TIMEOUT, () -> {});
+            try (var transaction = new OpenKafkaTransaction(cluster, SUPERUSER, secrets.superuser())) {
+                transaction.begin();
+                upgradeWithAccessControl(cluster, secrets.user(), TestCluster.REQUEST_TIMEOUT, transaction::addRecord);
+                transaction.commitAndReceive();
+            }
             program.withClientOf(release).run();
         }
     }
@@ -264,7 +268,7 @@ class UpgradeIT {
                     flood.run();
                     shop.awaitProgress();
                 });
-                raiseFeatureLevelTo(cluster, Feature.HISTORY_FILES.level());
+                raiseFeatureLevelTo(cluster, Feature.LEVEL_SUPPORTED);
                 flood.run();
                 shop.finish();
             }
@@ -288,11 +292,22 @@ class UpgradeIT {
     @Test
     @LongRun
     void oldAndCurrentClientsWorkAtEachStepOfAnUpgradeFromFeatureLevel20() throws Exception {
-        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_20);
-                TestCluster cluster = startProcesses(Release.LEVEL_20, "upgrade-20")) {
-            raiseFeatureLevelTo(cluster, 20);
+        upgradeWithOldAndCurrentClients(Release.LEVEL_20);
+    }
+
+    @Test
+    @LongRun
+    void oldAndCurrentClientsWorkAtEachStepOfAnUpgradeFromFeatureLevel21() throws Exception {
+        upgradeWithOldAndCurrentClients(Release.LEVEL_21);
+    }
+
+    private static void upgradeWithOldAndCurrentClients(Release from) throws Exception {
+        try (ReleaseClassLoader release = new ReleaseClassLoader(from);
+                TestCluster cluster = startProcesses(from, "upgrade-" + from.featureLevel)) {
+            raiseFeatureLevelTo(cluster, from.featureLevel);
             Secrets secrets = enableAccessControl(cluster);
-            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser());
+            var program =
+                    new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser(), from.featureLevel);
             Runnable oldProgram = program.withClientOf(release);
 
             try (KafkaRoundTrips kafka = new KafkaRoundTrips(cluster, SUPERUSER, secrets.superuser())) {
