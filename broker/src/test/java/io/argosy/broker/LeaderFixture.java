@@ -236,7 +236,7 @@ public final class LeaderFixture {
         if (sendHandler.isEmpty()) {
             sendHandler = Optional.of(new SendHandler(new MessagePublisher(
                     proposer,
-                    topicResolver(proposer, topics, autoCreate, gate(), clock),
+                    topicResolver(proposer, state, autoCreate, gate(), clock),
                     new DelayedMessageAdmission("g1", features, pendingTable, any -> Optional.empty()),
                     clock)));
         }
@@ -288,7 +288,7 @@ public final class LeaderFixture {
     public CompactBatchPublisher batchPublisher() {
         return new CompactBatchPublisher(
                 proposer,
-                topicResolver(proposer, topics, autoCreate, gate(), clock),
+                topicResolver(proposer, state, autoCreate, gate(), clock),
                 features,
                 new DelayedMessageAdmission("g1", features, pendingTable, any -> Optional.empty()),
                 clock);
@@ -297,7 +297,7 @@ public final class LeaderFixture {
     public RecordBatchProposer recordBatchPublisher() {
         return new RecordBatchProposer(
                 proposer,
-                topicResolver(proposer, topics, autoCreate, gate(), clock),
+                topicResolver(proposer, state, autoCreate, gate(), clock),
                 queues,
                 transactionGuard(),
                 features,
@@ -380,18 +380,18 @@ public final class LeaderFixture {
     /** Returns the topic resolver of a single broker group without access control. */
     public static PublishTopicResolver topicResolver(
             CommandProposer proposer,
-            TopicTable topics,
+            ReplicatedState state,
             TopicCatalog.AutoCreate autoCreate,
             WriteGate gate,
             InstantSource clock) {
         return new PublishTopicResolver(
                 proposer,
-                topics,
-                new TopicAccessChecker(topics, ALLOW_ALL),
+                state.topics(),
+                new TopicAccessChecker(state.topics(), ALLOW_ALL),
                 autoCreate,
                 CreateTopic.RETENTION_DEFAULT,
                 TopicAutoCreateGuard.NONE,
-                () -> false,
+                () -> state.features().isOn(Feature.SETTINGS_SYNC),
                 gate,
                 clock);
     }

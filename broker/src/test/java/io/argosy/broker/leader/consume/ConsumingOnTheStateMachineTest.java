@@ -252,7 +252,7 @@ class ConsumingOnTheStateMachineTest {
                     .build();
             CommandProposer proposer = new CommandProposer(raft, state.machine()::result);
             var resolver = LeaderFixture.topicResolver(
-                    proposer, state.topics(), TopicCatalog.AutoCreate.DEFAULT, OPEN_WRITE_GATE, InstantSource.system());
+                    proposer, state, TopicCatalog.AutoCreate.DEFAULT, OPEN_WRITE_GATE, InstantSource.system());
             AtomicSendPublisher call = new AtomicSendPublisher(
                     proposer, resolver, state.features(), consumeService.ackClaimer(), InstantSource.system());
             Sink sink = new Sink();

@@ -123,7 +123,7 @@ class MultiQueueEntriesTest {
     @Test
     void multiQueueRequestIsCountedAsProducerActivity() {
         PublishTopicResolver door = LeaderFixture.topicResolver(
-                leader.proposer, leader.topics, leader.autoCreate, leader.gate, leader.clock);
+                leader.proposer, leader.state, leader.autoCreate, leader.gate, leader.clock);
         DelayedMessageAdmission delays =
                 new DelayedMessageAdmission("g1", leader.features, leader.pendingTable, any -> Optional.empty());
 
@@ -248,7 +248,7 @@ class MultiQueueEntriesTest {
         if (!Files.exists(GOLDEN_DATA_PATH) && "write".equals(System.getProperty("argosy.golden"))) {
             writeGoldenRows();
         }
-        StateStore store = new InMemoryStateStore();
+        StateStore store = new InMemoryStateStore(Feature.LEVEL_FIRST);
         List<LogEntry> log = new ArrayList<>();
         try (StateStore.Batch rows = store.newBatch()) {
             for (String line : Files.readAllLines(GOLDEN_DATA_PATH)) {
@@ -272,6 +272,7 @@ class MultiQueueEntriesTest {
 
     /** Every kind of journal record, an index row with two runs, and both kinds of producer rows. */
     private void writeGoldenRows() throws IOException {
+        leader.startAtLevel(Feature.MULTI_QUEUE_ENTRIES.level());
         publish(batchPerQueue(1));
         publish(batchPerQueue(2));
         publish(List.of(batch(1, 5, 3, "alone")));

@@ -12,6 +12,7 @@ import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.ProposeResult;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -136,6 +137,9 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     private StateStore scanCountingStore(StateStore store) {
         return (StateStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
+                    if (method.isDefault()) {
+                        return InvocationHandler.invokeDefault(proxy, method, arguments);
+                    }
                     if (method.getName().equals("scan")) {
                         BiPredicate<byte[], byte[]> visitor = (BiPredicate<byte[], byte[]>) arguments[3];
                         arguments[3] = (BiPredicate<byte[], byte[]>) (key, value) -> {

@@ -61,6 +61,7 @@ import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import io.argosy.wire.batch.MessageIdFormatter;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -120,6 +121,9 @@ class MessageSearchTest {
     private static StateStore scanCountingStore(StateStore store, AtomicLong visited) {
         return (StateStore) Proxy.newProxyInstance(
                 StateStore.class.getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
+                    if (method.isDefault()) {
+                        return InvocationHandler.invokeDefault(proxy, method, arguments);
+                    }
                     if (!method.getName().startsWith("scan") || arguments[0] != StateStore.Family.META) {
                         return method.invoke(store, arguments);
                     }

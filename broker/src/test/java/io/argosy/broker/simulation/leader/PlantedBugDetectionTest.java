@@ -755,7 +755,7 @@ class PlantedBugDetectionTest {
                         "state/queue/QueueIndex.java",
                         "savedMessages.reload();",
                         "",
-                        12),
+                        140),
                 new Fault(
                         Rule.COUNTED,
                         "a count is lost when the consumer group passes the deleted messages",

@@ -20,7 +20,7 @@ class IdempotentProducerTableTest {
 
     private final Replica replica = new Replica();
     private long nowMillis;
-    private boolean sharesEnabled;
+    private boolean sharesEnabled = true;
     private long user;
 
     private final class Replica {
@@ -132,7 +132,9 @@ class IdempotentProducerTableTest {
             assertThat(send(1, 0, i)).isEqualTo(Status.STORED);
             assertThat(send(100 + i, 0, 0)).isEqualTo(Status.STORED);
         }
-        assertThat(replica.rows()).hasSize(2 * ROWS_MAX + 1);
+        assertThat(replica.rows())
+                .as("three rows per producer, the total and the count of the user")
+                .hasSize(3 * ROWS_MAX + 2);
         assertThat(send(100, 0, 1)).isEqualTo(Status.UNKNOWN_PRODUCER);
     }
 
@@ -153,6 +155,7 @@ class IdempotentProducerTableTest {
 
     @Test
     void tableThatWasFullBeforeTheUpgradeMakesRoomForUsers() {
+        sharesEnabled = false;
         for (int i = 0; i < ROWS_MAX; i++) {
             send(100 + i, 0, 0);
         }

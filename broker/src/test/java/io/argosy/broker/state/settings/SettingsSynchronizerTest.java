@@ -57,7 +57,6 @@ class SettingsSynchronizerTest {
         final ReplicatedState state = ReplicatedState.of(store);
         final SettingsSynchronizer settings = new SettingsSynchronizer(state.topics(), state.consumerGroups());
         long logIndex;
-        int level = Feature.LEVEL_SUPPORTED;
 
         BrokerGroup() {
             apply(new CreateTopic(NOW, "t", 2, Duration.ofDays(3)));
@@ -117,7 +116,8 @@ class SettingsSynchronizerTest {
         long syncFrom(BrokerGroup source) {
             long before = logIndex;
             String after = "";
-            int sharedLevel = Math.min(level, source.level);
+            int sharedLevel =
+                    Math.min(state.features().current(), source.state.features().current());
             do {
                 SettingsSynchronizer.Page page = source.settings.readPage(after, sharedLevel);
                 page.settingsCommands()
@@ -150,7 +150,7 @@ class SettingsSynchronizerTest {
 
     @Test
     void foreverAndTheSizeLimitReachABrokerGroupOnceItSupportsThem() {
-        otherGroup.level = Feature.HISTORY_FILES.level() - 1;
+        otherGroup.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         firstGroup.apply(sizeLimitChange(NOW, 500, RetentionGracePeriod.NONE));
         syncBothWays();
         assertThat(otherGroup.topic().retention()).isEqualTo(TopicLimits.RETENTION_MAX);
@@ -161,7 +161,7 @@ class SettingsSynchronizerTest {
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
         assertThat(firstGroup.topic().retainsForever()).isTrue();
 
-        otherGroup.level++;
+        otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         syncBothWays();
         assertThat(otherGroup.topic().clusterWideSettings())
                 .isEqualTo(firstGroup.topic().clusterWideSettings());
@@ -175,14 +175,14 @@ class SettingsSynchronizerTest {
 
     @Test
     void compactionReachesABrokerGroupOnceItSupportsItAndWaitsThere() {
-        otherGroup.level = Feature.HISTORY_FILES.level() - 1;
+        otherGroup.startAtLevel(Feature.HISTORY_FILES.level() - 1);
         TopicSettings change = retentionSettings(Optional.empty(), Optional.empty())
                 .withCompaction(CompactionPolicy.of(CleanupPolicy.COMPACT, 5, 6, 7, 0.25));
         firstGroup.apply(new ConfigureTopic(NOW, "t", change.withChangeTime(NOW)));
         syncBothWays();
         assertThat(otherGroup.topic().compaction()).isEqualTo(CompactionPolicy.NONE);
 
-        otherGroup.level++;
+        otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         syncBothWays();
         assertThat(otherGroup.topic().compaction().asReplacement()).isEqualTo(change.compaction());
         assertThat(firstGroup.topic().compactsAt(NOW)).isTrue();
@@ -206,11 +206,11 @@ class SettingsSynchronizerTest {
 
     @Test
     void consumerGroupWithADotIsCopiedOnlyFromLevel19() {
-        otherGroup.level = 18;
+        otherGroup.startAtLevel(18);
         firstGroup.setMaxAttempts("a.b", 3, 2000);
         assertThat(otherGroup.syncFrom(firstGroup)).isZero();
 
-        otherGroup.level = 19;
+        otherGroup.apply(new RaiseFeatureLevel(NOW, 19));
         assertThat(otherGroup.syncFrom(firstGroup)).isOne();
     }
 
@@ -227,7 +227,7 @@ class SettingsSynchronizerTest {
 
     @Test
     void reservedSpaceSettingSurvivesSyncWithAnOlderVersionBrokerGroup() {
-        otherGroup.level = 15;
+        otherGroup.startAtLevel(15);
         firstGroup.setReservedBytes(500, 2000);
         syncBothWays();
         otherGroup.setRetention(100, 3000);
@@ -237,7 +237,7 @@ class SettingsSynchronizerTest {
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
         assertThat(otherGroup.topic().reserveBytes()).isZero();
 
-        otherGroup.level = 16;
+        otherGroup.apply(new RaiseFeatureLevel(NOW, 16));
         syncBothWays();
 
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
@@ -247,7 +247,7 @@ class SettingsSynchronizerTest {
     @Test
     void settingsOfLevel18SurviveChangesInAnOlderBrokerGroupAndReachItAfterItsUpgrade() {
         var policy = new MessagePolicy(Optional.of(Duration.ofSeconds(30)), Optional.of(Duration.ofMinutes(5)));
-        otherGroup.level = 17;
+        otherGroup.startAtLevel(17);
         firstGroup.setLevel18Settings(policy, 0, true, 2000);
         syncBothWays();
         otherGroup.setRetention(100, 3000);
@@ -258,7 +258,7 @@ class SettingsSynchronizerTest {
         assertThat(firstGroup.consumerGroupSettings().deliveryAttempts()).contains(3);
         otherGroup.assertStored(MessagePolicy.NONE, 100, false);
 
-        otherGroup.level = 18;
+        otherGroup.apply(new RaiseFeatureLevel(NOW, 18));
         syncBothWays();
         firstGroup.assertStored(policy, 0, true);
         otherGroup.assertStored(policy, 0, true);
