@@ -187,4 +187,12 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
         }
         return values;
     }
+
+    boolean isWarmedUp(ComparisonWorkload row, String system) {
+        return linesMatching(Kind.WARM_UP, row, system).stream().allMatch(ComparisonResults::isComplete);
+    }
+
+    static boolean isComplete(ComparisonResultLine warmUp) {
+        return warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0;
+    }
 }

@@ -1,5 +1,7 @@
 package io.argosy.benchmarks.harness;
 
+import java.util.stream.Stream;
+
 /**
  * One workload on Argosy and on one other system.
  *
@@ -7,7 +9,8 @@ package io.argosy.benchmarks.harness;
  */
 record ComparisonRow(ComparisonWorkload workload, String other, ComparisonResults results) {
 
-    boolean hasTrend() {
-        return results.hasTrend(workload, ComparisonResultLine.ARGOSY) || results.hasTrend(workload, other);
+    boolean isPublished() {
+        return Stream.of(ComparisonResultLine.ARGOSY, other)
+                .allMatch(system -> results.isWarmedUp(workload, system) && !results.hasTrend(workload, system));
     }
 }

@@ -126,9 +126,7 @@ final class ComparisonTables {
 
     /** Returns a note for each reason to doubt the figures of these systems. */
     String formatCaveats(ComparisonWorkload row, String... systems) {
-        boolean complete = Stream.of(systems)
-                .flatMap(system -> results.linesMatching(Kind.WARM_UP, row, system).stream())
-                .allMatch(ComparisonTables::isComplete);
+        boolean complete = Stream.of(systems).allMatch(system -> results.isWarmedUp(row, system));
         boolean failed = Stream.of(systems)
                 .flatMap(system -> results.linesMatching(Kind.FAILURE, row, system).stream())
                 .anyMatch(failure -> failure.round() > 0);
@@ -136,10 +134,6 @@ final class ComparisonTables {
         return (complete ? "" : language.selectTranslation("; warm-up incomplete", "；预热未完成"))
                 + (failed ? language.selectTranslation("; a round failed", "；有轮次失败") : "")
                 + (trend ? "; not published because of a trend" : "");
-    }
-
-    private static boolean isComplete(ComparisonResultLine warmUp) {
-        return warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0;
     }
 
     private String notMeasured() {
@@ -234,7 +228,9 @@ final class ComparisonTables {
         StringBuilder text = new StringBuilder();
         for (ComparisonResultLine warmUp : results.linesMatching(Kind.WARM_UP, row, system)) {
             text.append(format(
-                    isComplete(warmUp) ? "- %s: warmed up for %.0f s.\n" : "- %s: warm-up incomplete after %.0f s.\n",
+                    ComparisonResults.isComplete(warmUp)
+                            ? "- %s: warmed up for %.0f s.\n"
+                            : "- %s: warm-up incomplete after %.0f s.\n",
                     displayName(system),
                     warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Formats the tables of the README and the benchmark page. Neither shows the figures of a row with a trend. */
+/** Formats the tables of the README and the benchmark page. Neither shows the figures of a cold or disturbed system. */
 final class PublishedTables {
 
     private record Headline(ComparisonWorkload workload, String other, String english, String chinese) {}
@@ -41,11 +41,18 @@ final class PublishedTables {
             new Headline(
                     ComparisonWorkload.LATENCY,
                     KAFKA,
-                    "Latency at 2,000 sends per second, 1 KiB",
-                    "每秒发送 2,000 条时的延迟，1 KiB"),
-            new Headline(ComparisonWorkload.CONSUME, KAFKA, "Send, consume and acknowledge, 1 KiB", "发送、消费并确认，1 KiB"),
+                    "Latency at 2,000 sends per second, native clients, 1 KiB",
+                    "每秒发送 2,000 条时的延迟，原生客户端，1 KiB"),
             new Headline(
-                    ComparisonWorkload.CONSUME, RABBITMQ, "Send, consume and acknowledge, 1 KiB", "发送、消费并确认，1 KiB"),
+                    ComparisonWorkload.CONSUME,
+                    KAFKA,
+                    "Send, consume and acknowledge each message, native clients, 1 KiB",
+                    "发送、消费并逐条确认，原生客户端，1 KiB"),
+            new Headline(
+                    ComparisonWorkload.CONSUME,
+                    RABBITMQ,
+                    "Send, consume and acknowledge, 8 queues against 1, native clients, 1 KiB",
+                    "发送、消费并确认，8 个队列对 1 个队列，原生客户端，1 KiB"),
             new Headline(
                     ComparisonWorkload.SINGLE_SENDS_10,
                     ROCKETMQ,
@@ -68,7 +75,7 @@ final class PublishedTables {
         StringBuilder omitted = new StringBuilder();
         for (ComparisonRow row : results.rows()) {
             ComparisonTables tables = tablesOf(row);
-            if (row.hasTrend()) {
+            if (!row.isPublished()) {
                 omitted.append(format("- %s (%s)\n", tables.title(row.workload()), tables.displayName(row.other())));
                 continue;
             }
@@ -88,8 +95,8 @@ final class PublishedTables {
         }
         if (!omitted.isEmpty()) {
             text.append(language.selectTranslation(
-                            "\nThese rows are omitted because their rounds show a [trend](#method):\n\n",
-                            "\n以下各行的轮次呈现[趋势](#测量方法)，因此省略：\n\n"))
+                            "\nThese rows are omitted because of a [trend](#method) or an incomplete warm-up:\n\n",
+                            "\n以下各行的轮次呈现[趋势](#测量方法)，或预热未完成，因此省略：\n\n"))
                     .append(omitted);
         }
         return text.toString();
@@ -105,7 +112,7 @@ final class PublishedTables {
         Set<String> setups = new LinkedHashSet<>();
         for (Headline headline : HEADLINES) {
             results.row(headline.workload, headline.other)
-                    .filter(row -> !row.hasTrend())
+                    .filter(ComparisonRow::isPublished)
                     .ifPresent(row -> {
                         text.append(
                                 formatReadmeRow(language.selectTranslation(headline.english, headline.chinese), row));
