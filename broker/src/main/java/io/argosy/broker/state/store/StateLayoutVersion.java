@@ -1,7 +1,5 @@
 package io.argosy.broker.state.store;
 
-import java.nio.charset.StandardCharsets;
-
 /**
  * The layout version of the state. Before it changes anything, a broker checks this number to tell whether it can open
  * a state directory or snapshot. It is stored in {@link StateStore.Family#META} as four bytes, big endian; absent means
@@ -15,6 +13,6 @@ public final class StateLayoutVersion {
     private StateLayoutVersion() {}
 
     public static byte[] key() {
-        return "layout".getBytes(StandardCharsets.US_ASCII);
+        return KeyRange.LAYOUT_VERSION.start();
     }
 }

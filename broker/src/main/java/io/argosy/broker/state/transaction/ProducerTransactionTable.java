@@ -14,6 +14,7 @@ import io.argosy.broker.state.queue.TransactionalRanges;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchOutcome;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
@@ -49,9 +50,6 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
     // Estimated heap sizes.
     private static final int TRANSACTION_BYTES = 512;
     private static final int QUEUE_BYTES = 256;
-
-    private static final byte OPEN_ROW = (byte) 0x8d;
-    private static final byte[] RESTORE_KEY = {(byte) 0x8f};
 
     private final QueueIndex queues;
     private final TransactionalRanges ranges;
@@ -362,7 +360,8 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         }
         restoreIndex = logIndex;
         writes.put(
-                RESTORE_KEY, ByteBuffer.allocate(Long.BYTES).putLong(logIndex).array());
+                KeyRange.TRANSACTION_RESTORE_INDEX.start(),
+                ByteBuffer.allocate(Long.BYTES).putLong(logIndex).array());
     }
 
     private static long bytesOf(TransactionalProducer open) {
@@ -398,12 +397,12 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         openByBeginIndex.clear();
         openBytesByUser.clear();
         openBytes = 0;
-        restoreIndex = store.get(Family.RECENT_IDS, RESTORE_KEY)
+        restoreIndex = store.get(KeyRange.TRANSACTION_RESTORE_INDEX)
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(0L);
         ids.reload();
         stagedOffsets.reload(store);
-        store.scan(Family.RECENT_IDS, openKey(0), openKey(Long.MAX_VALUE), (key, id) -> {
+        store.scan(KeyRange.OPEN_TRANSACTIONS, (key, id) -> {
             TransactionalProducer open = ids.find(new String(id, UTF_8)).orElseThrow();
             addOpen(open);
             charge(
@@ -418,6 +417,6 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
     }
 
     private static byte[] openKey(long beginIndex) {
-        return ByteBuffer.allocate(9).put(OPEN_ROW).putLong(beginIndex).array();
+        return KeyRange.OPEN_TRANSACTIONS.newKey(8).putLong(beginIndex).array();
     }
 }

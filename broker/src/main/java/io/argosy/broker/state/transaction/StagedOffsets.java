@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -19,8 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged}, {@link #queuesOf} and {@link #transactionsOf}. */
 final class StagedOffsets {
-
-    private static final byte ROW = (byte) 0x8e;
 
     /** The estimated heap size of an offset without its texts. */
     private static final int OFFSET_BYTES = 256;
@@ -44,7 +42,7 @@ final class StagedOffsets {
     void reload(StateStore store) {
         byTransaction.clear();
         transactionsByQueue.clear();
-        store.scan(Family.RECENT_IDS, new byte[] {ROW}, new byte[] {ROW + 1}, (key, value) -> {
+        store.scan(KeyRange.STAGED_OFFSETS, (key, value) -> {
             ByteBuffer place = ByteBuffer.wrap(key);
             ByteBuffer in = ByteBuffer.wrap(value);
             add(
@@ -123,8 +121,8 @@ final class StagedOffsets {
 
     private static byte[] key(long beginIndex, GroupQueueKey queue) {
         byte[] group = queue.group().getBytes(UTF_8);
-        return ByteBuffer.allocate(17 + group.length)
-                .put(ROW)
+        return KeyRange.STAGED_OFFSETS
+                .newKey(16 + group.length)
                 .putLong(beginIndex)
                 .putInt(queue.topicId())
                 .putInt(queue.queueId())

@@ -56,7 +56,7 @@ final class KeyRangeTest {
             assertThat(list.getField(range.name()).getAccessesToSelf())
                     .map(access -> access.getOriginOwner().getName().replaceAll(".*[.]|[$].*", ""))
                     .as("classes that use %s", range)
-                    .isSubsetOf(list.getSimpleName(), range.owner());
+                    .containsOnly(list.getSimpleName(), range.owner());
         }
     }
 
