@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -145,6 +147,31 @@ final class KafkaTransactionsTest {
             send(last, "kept");
             last.commitTransaction();
             assertThat(readAll(consumer)).containsExactly("kept");
+        }
+    }
+
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void deletionOfAnOffsetDiscardsOnlyTheStagedOffsetOfThatPartition() throws Exception {
+        var other = new TopicPartition("t", 1);
+        try (LocalCluster cluster = LocalCluster.start(directory, 1);
+                var producer = producer(settings(cluster, 0), true);
+                Admin admin = Admin.create(settings(cluster, 0))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            send(producer, "a");
+            producer.sendOffsetsToTransaction(
+                    Map.of(PARTITION, new OffsetAndMetadata(1), other, new OffsetAndMetadata(0)), GROUP);
+
+            admin.deleteConsumerGroupOffsets(GROUP.groupId(), Set.of(PARTITION))
+                    .all()
+                    .get();
+            producer.commitTransaction();
+
+            assertThat(admin.listConsumerGroupOffsets(GROUP.groupId())
+                            .partitionsToOffsetAndMetadata()
+                            .get())
+                    .containsOnlyKeys(other);
         }
     }
 

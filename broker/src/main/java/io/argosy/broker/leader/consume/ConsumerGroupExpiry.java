@@ -128,7 +128,7 @@ public final class ConsumerGroupExpiry {
         }
         if (!groups.settings(group).differsFromDefaults(clock.millis())
                 && !groups.hasReadRetainedMessages(group)
-                && !groups.hasStagedOffsets(group)) {
+                && groups.stagedQueues(group).isEmpty()) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
             // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
             // just connected.

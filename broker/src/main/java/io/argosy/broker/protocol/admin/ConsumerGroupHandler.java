@@ -416,9 +416,16 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             call.end(noSuchGroup(group));
             return;
         }
-        Optional<Integer> topicId =
-                topicId(topic).filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
-        if (topicId.isEmpty()) {
+        Optional<Integer> topicId = topicId(topic);
+        Set<GroupQueueKey> staged = Set.copyOf(groupTable().stagedQueues(group));
+        List<GroupQueueKey> queues = Stream.concat(
+                        found.get().queues().stream()
+                                .map(queue -> new GroupQueueKey(group, queue.topicId(), queue.queueId())),
+                        staged.stream())
+                .filter(queue -> topicId.equals(Optional.of(queue.topicId())))
+                .distinct()
+                .toList();
+        if (queues.isEmpty()) {
             call.end(AdminResponses.notFound("consumer group " + group + " has not consumed from topic " + topic
                     + "; run 'argosy group describe' to list its topics"));
             return;
@@ -435,11 +442,9 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         }
         Consumer<Outcome<?>> respond =
                 outcome -> call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe"));
-        List<GroupQueueKey> queues = found.get().queues().stream()
-                .filter(queue -> queue.topicId() == topicId.get())
-                .map(queue -> new GroupQueueKey(group, queue.topicId(), queue.queueId()))
-                .toList();
-        if (queues.stream().anyMatch(queue -> !queueIds.test(queue.queueId()) && hasOffset(queue))) {
+
+        if (queues.stream()
+                .anyMatch(queue -> !queueIds.test(queue.queueId()) && (staged.contains(queue) || hasOffset(queue)))) {
             List<GroupQueueKey> selected = queues.stream()
                     .filter(queue -> queueIds.test(queue.queueId()))
                     .toList();

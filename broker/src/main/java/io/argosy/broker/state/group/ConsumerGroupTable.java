@@ -269,14 +269,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         unstager = unstage;
     }
 
-    /** Returns whether an open transaction will commit an offset of the consumer group. */
-    public boolean hasStagedOffsets(String name) {
-        return !stagedQueues.apply(name).isEmpty();
+    /** Returns the queues in which an open transaction will commit an offset of the consumer group. */
+    public List<GroupQueueKey> stagedQueues(String name) {
+        return stagedQueues.apply(name);
     }
 
     private void deleteStagedOffsets(String name, IntPredicate topicIds) {
         if (featureEnabled.test(Feature.STAGED_OFFSET_DELETION)) {
-            stagedQueues.apply(name).stream()
+            stagedQueues(name).stream()
                     .filter(queue -> topicIds.test(queue.topicId()))
                     .forEach(unstager);
         }
