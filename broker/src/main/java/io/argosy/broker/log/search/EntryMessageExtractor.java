@@ -90,7 +90,7 @@ record EntryMessageExtractor(TopicCatalog topics, QueueIndex queues) {
             ordinals.removeIf(ordinal -> queues.offsetOf(records.topicId(), records.queueId(), entry.index(), ordinal)
                     .isEmpty());
         }
-        Optional<TopicView> topic = topics.topic(records.topicId());
+        Optional<TopicView> topic = topics.topicIncludingDeleted(records.topicId());
         if (ordinals.isEmpty() || topic.isEmpty()) {
             return;
         }
@@ -107,7 +107,7 @@ record EntryMessageExtractor(TopicCatalog topics, QueueIndex queues) {
                 byOrdinal.apply(ordinal))));
     }
 
-    /** Finds nothing if the topic is deleted or the bodies cannot be decompressed. */
+    /** Finds nothing if the topic is deleted permanently or the bodies cannot be decompressed. */
     private void findInCompactBatch(
             LogEntry entry,
             MessageEntry messages,
@@ -119,7 +119,7 @@ record EntryMessageExtractor(TopicCatalog topics, QueueIndex queues) {
         if (ordinals.isEmpty()) {
             return;
         }
-        Optional<CompactBatchExpander> expansion = topics.topic(batch.topicId())
+        Optional<CompactBatchExpander> expansion = topics.topicIncludingDeleted(batch.topicId())
                 .map(TopicView::name)
                 .flatMap(name -> batch.decompressBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
         Optional<ConditionalEnqueue.Cause> reason = messages.enqueueCause();

@@ -116,7 +116,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
     /** Omits messages that are uncommitted, just deleted or corrupt in the log. An unreadable history file fails the read. */
     List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange range, boolean newestFirst) {
-        if (!new HeldBackRanges(queues, topicId, queueId).isSearchable(range)) {
+        if (!new HeldBackRanges(queues, topicId, queueId).isCommitted(range)) {
             return List.of();
         }
         List<StoredMessage> messages =

@@ -4,13 +4,10 @@ package io.argosy.broker.state.queue;
 public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
     private static final int EXAMINED_RANGES_MAX = 8192;
 
-    /**
-     * Returns whether a search may show a range. The outcome of a transaction is certain only below the stable offset, so that is read
-     * first.
-     */
-    public boolean isSearchable(ConsecutiveMessageRange range) {
+    /** Returns whether a range was sent outside a transaction, or in one that has committed. Searches show only such ranges. */
+    public boolean isCommitted(ConsecutiveMessageRange range) {
         return range.transaction() == ConsecutiveMessageRange.NO_TRANSACTION
-                || (range.endOffset() <= index.stableOffset(topicId, queueId)
+                || (!index.transactions().isStoredAsOpen(topicId, queueId, range.transaction())
                         && !index.isAborted(topicId, queueId, range));
     }
 
@@ -19,9 +16,9 @@ public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
         long[] end = {index.stableOffset(topicId, queueId)};
         long max = index.maxOffset(topicId, queueId);
         int[] rangesLeft = {EXAMINED_RANGES_MAX};
-        var aborts = new AbortLookup(index, topicId, queueId);
+
         index.visitRanges(topicId, queueId, end[0], max, range -> {
-            if (!index.transactions().contains(range.transaction(), topicId, queueId) && !aborts.isAborted(range)) {
+            if (isCommitted(range)) {
                 end[0] = range.endOffset();
             }
             return --rangesLeft[0] > 0;

@@ -112,8 +112,10 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
             }
             int place = ordinal - located.get().firstOrdinal();
             if (!located.get().isGap() && place >= 0 && place < located.get().count()) {
-                return new HeldBackRanges(index, topicId, queueId).isSearchable(located.get())
-                        ? OptionalLong.of(located.get().baseOffset() + place)
+                // A truncation can have deleted the beginning of the range.
+                long offset = located.get().baseOffset() + place;
+                return offset >= from && new HeldBackRanges(index, topicId, queueId).isCommitted(located.get())
+                        ? OptionalLong.of(offset)
                         : OptionalLong.empty();
             }
             from = located.get().endOffset();

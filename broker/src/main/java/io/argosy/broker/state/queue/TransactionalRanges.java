@@ -85,6 +85,12 @@ public final class TransactionalRanges {
         return firstOffsetsOf(beginIndex).containsKey(new Queue(topicId, queueId));
     }
 
+    /** Unlike {@link #contains}, this turns false only once {@link #isAborted} knows the outcome. */
+    boolean isStoredAsOpen(int topicId, int queueId, long beginIndex) {
+        return store.get(Family.RECENT_IDS, key(KeyRange.OPEN_RANGES, topicId, queueId, beginIndex))
+                .isPresent();
+    }
+
     boolean isAborted(int topicId, int queueId, long beginIndex) {
         return beginIndex == ConsecutiveMessageRange.ALWAYS_ABORTED
                 || (topicsWithAborts.contains(topicId)

@@ -424,6 +424,19 @@ class MessageSearchTest {
     }
 
     @Test
+    void truncatedMessagesOfABatchAreNotFound() {
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
+        sendBatch("orders", 0, List.of("k", "k", "k"));
+
+        leader.commit(new DeleteBefore(
+                1,
+                List.of(new DeleteBefore.StartOffset(
+                        leader.state.topics().topic("orders").orElseThrow().topicId(), 0, 2))));
+
+        assertThat(searchAllPages("orders", "k", true, 10)).hasSize(1);
+    }
+
+    @Test
     void movedMessageIsExplainedUntilItIsDeleted() {
         send("orders", 1, "k");
         GroupQueueKey billing = startGroupProgressInQueue();
