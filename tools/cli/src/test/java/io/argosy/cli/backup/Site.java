@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.AdminClient;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.BrokerInternals;
 import io.argosy.broker.RestoringBroker;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.restore.RestoreConfig;
@@ -27,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -43,11 +46,11 @@ import java.util.stream.Stream;
  * A name server and broker groups in this JVM that write to, or are restored from, a backup directory. Broker group g1
  * has three replicas by default, and g2, if there is one, has a single replica.
  */
-final class Site implements AutoCloseable {
+public final class Site implements AutoCloseable {
 
-    record Id(String group, int replica) {}
+    public record Id(String group, int replica) {}
 
-    static Id firstGroupReplica(int replica) {
+    public static Id firstGroupReplica(int replica) {
         return new Id("g1", replica);
     }
 
@@ -60,9 +63,10 @@ final class Site implements AutoCloseable {
     private final Map<Id, RestoringBroker<Broker>> restoringBrokers = new LinkedHashMap<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private boolean salvageEnabled;
+    private volatile Duration skippedTime = Duration.ZERO;
 
     /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
-    Site(Path root, String name, int groups) throws Exception {
+    public Site(Path root, String name, int groups) throws Exception {
         this(root, name, groups, UnaryOperator.identity());
     }
 
@@ -100,8 +104,24 @@ final class Site implements AutoCloseable {
 
     /** Makes the replicas that start from now on use another store than the backup directory. */
     Site useStore(BackupConfig store) {
-        configs.replaceAll((id, config) -> config.withBackup(store));
+        return configure(config -> config.withBackup(store));
+    }
+
+    /** Changes the configuration of the replicas that start from now on. */
+    public Site configure(UnaryOperator<BrokerConfig> change) {
+        configs.replaceAll((id, config) -> change.apply(config));
         return this;
+    }
+
+    /** Advances the wall clock of all replicas, including those that start later. */
+    public void advanceTime(Duration time) {
+        skippedTime = skippedTime.plus(time);
+        replicaIds().forEach(id -> runningBroker(id).ifPresent(broker -> broker.advanceTime(time)));
+    }
+
+    /** Returns the wall clock of the replicas. */
+    public InstantSource clock() {
+        return () -> InstantSource.system().instant().plus(skippedTime);
     }
 
     /** Sets restore.salvage on the replicas that start from now on. */
@@ -110,7 +130,7 @@ final class Site implements AutoCloseable {
         return this;
     }
 
-    BrokerConfig config(Id id) {
+    public BrokerConfig config(Id id) {
         return Optional.ofNullable(configs.get(id)).orElseThrow();
     }
 
@@ -118,18 +138,26 @@ final class Site implements AutoCloseable {
         return List.copyOf(configs.keySet());
     }
 
-    Path backupDir() {
+    public Path backupDir() {
         return backupDir;
     }
 
-    /** Creates new broker groups, enables their backup, and waits until it can be restored. */
     Site createGroupsWithBackup() {
+        return createGroups().enableBackup();
+    }
+
+    public Site createGroups() {
         replicaIds().forEach(this::start);
         replicaIds().stream()
                 .filter(id -> id.replica == 1)
                 .forEach(id -> await().ignoreExceptionsInstanceOf(CompletionException.class)
                         .until(() -> broker(id).node().bootstrap().join() != null));
         awaitReady();
+        return this;
+    }
+
+    /** Waits until the backup can be restored. */
+    public Site enableBackup() {
         runOk("backup enable");
         awaitCommand()
                 .untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
@@ -137,17 +165,18 @@ final class Site implements AutoCloseable {
     }
 
     /** Starts a replica without the restore keys. */
-    void start(Id id) {
-        brokers.put(id, Broker.start(config(id), (code, cause) -> failures.add(cause)));
+    public void start(Id id) {
+        brokers.put(id, Broker.start(config(id), skippedTime, (code, cause) -> failures.add(cause)));
     }
 
     /** Starts a replica with the restore keys; without a time, as a standby. */
     void restore(Id id, Optional<Instant> to) {
         var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty(), salvageEnabled);
-        restoringBrokers.put(id, RestoringBroker.start(config(id), restore, (code, cause) -> failures.add(cause)));
+        restoringBrokers.put(
+                id, BrokerInternals.restore(config(id), restore, skippedTime, (code, cause) -> failures.add(cause)));
     }
 
-    Site restoreAll(Optional<Instant> to) {
+    public Site restoreAll(Optional<Instant> to) {
         replicaIds().forEach(id -> restore(id, to));
         return this;
     }
@@ -157,12 +186,14 @@ final class Site implements AutoCloseable {
                 .or(() -> Optional.ofNullable(restoringBrokers.get(id)).flatMap(RestoringBroker::broker));
     }
 
-    Broker broker(Id id) {
+    public Broker broker(Id id) {
         return runningBroker(id).orElseThrow();
     }
 
-    Id leader() {
-        return await().until(
+    public Id leader() {
+        return await().pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .until(
                         () -> replicaIds().stream()
                                 .filter(id -> id.group.equals("g1"))
                                 .filter(id -> runningBroker(id)
@@ -174,7 +205,7 @@ final class Site implements AutoCloseable {
     }
 
     /** Stops a broker like a crash, or a replica that is still being restored like a shutdown. */
-    void stop(Id id) {
+    public void stop(Id id) {
         runningBroker(id).ifPresent(Broker::kill);
         brokers.remove(id);
         Optional.ofNullable(restoringBrokers.remove(id)).ifPresent(RestoringBroker::close);
@@ -196,13 +227,13 @@ final class Site implements AutoCloseable {
         }
     }
 
-    void wipeAll() {
+    public void wipeAll() {
         stopAll();
         replicaIds().forEach(this::wipe);
     }
 
     /** Waits until all started replicas run as brokers, and clients can use them. */
-    void awaitReady() {
+    public void awaitReady() {
         await().until(() -> restoringBrokers.keySet().stream()
                 .allMatch(id -> runningBroker(id).isPresent()));
         replicaIds().stream()
@@ -213,7 +244,7 @@ final class Site implements AutoCloseable {
     }
 
     /** Waits until the backup has everything that is committed now. */
-    void awaitArchived() throws IOException {
+    public void awaitArchived() throws IOException {
         for (JsonNode row : backupStatuses()) {
             String group = row.get("brokerGroup").asText();
             long appliedIndex = replicaIds().stream()
@@ -247,7 +278,7 @@ final class Site implements AutoCloseable {
     }
 
     /** Waits until all started replicas report the state of a restore, and returns their rows. */
-    List<JsonNode> awaitRestores(String state) {
+    public List<JsonNode> awaitRestores(String state) {
         List<JsonNode> rows = new ArrayList<>();
         awaitCommand().untilAsserted(() -> {
             rows.clear();
@@ -275,13 +306,13 @@ final class Site implements AutoCloseable {
     }
 
     /** Promotes all broker groups, and waits until clients can use them. */
-    Run promote(String... options) {
+    public Run promote(String... options) {
         Run promoted = tryPromote(options).assertSucceeded();
         awaitReady();
         return promoted;
     }
 
-    Run run(String... args) {
+    public Run run(String... args) {
         return Run.runWithOptions(args, "--endpoints", endpoints(), "--secret-file", secretFile.toString());
     }
 
@@ -289,11 +320,16 @@ final class Site implements AutoCloseable {
         return run(args).assertSucceeded();
     }
 
+    public AdminClient openAdminClient() {
+        return Run.connectionOptions("--endpoints", endpoints(), "--secret-file", secretFile.toString())
+                .openAdminClient(TestClusters.TIMEOUT);
+    }
+
     String endpoints() {
         return namesrv.clientAddress().toString();
     }
 
-    ArgosyClient client() {
+    public ArgosyClient client() {
         return TestClusters.client(endpoints());
     }
 

@@ -1,0 +1,189 @@
+package io.argosy.cli.combination;
+
+import static io.argosy.broker.BrokerInternals.stateOf;
+import static io.argosy.cli.combination.Scenario.pick;
+import static io.argosy.cli.combination.TopicModel.QUEUES;
+import static org.apache.kafka.common.IsolationLevel.READ_COMMITTED;
+import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.broker.Broker;
+import io.argosy.broker.state.restore.RestoreApplier;
+import io.argosy.cli.backup.Site;
+import io.argosy.cli.combination.TopicModel.Entry;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CleanupPolicy;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.TransferLeadershipRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+
+/**
+ * The {@link Operation}s of operators, and the broker's background work. That work is started by settings and by advancing the
+ * clock. The broker's state is read only to learn when it has finished.
+ */
+final class AdminOperations {
+
+    private static final long NEVER_MILLIS = Duration.ofDays(3650).toMillis();
+
+    private AdminOperations() {}
+
+    static String truncate(Scenario scenario, RandomGenerator random) throws Exception {
+        int queue = pick(random, scenario.model.entries).queue;
+        long offset = scenario.pickOffset(random, queue, READ_UNCOMMITTED);
+        scenario.kafka
+                .admin
+                .deleteRecords(Map.of(scenario.kafka.partition(queue), RecordsToDelete.beforeOffset(offset)))
+                .all()
+                .get();
+        scenario.model.startOffsets[queue] = offset;
+        return "before " + queue + "/" + offset;
+    }
+
+    static String compact(Scenario scenario, RandomGenerator random) {
+        boolean removesTombstones = random.nextBoolean() && scenario.kafka.transactions.isEmpty();
+        List<Entry> covered = scenario.model.compact(removesTombstones);
+        scenario.model.needsKeys = true;
+        if (stateOf(scenario.leader())
+                .queues()
+                .isExpirySuspended(scenario.site.clock().millis())) {
+            scenario.site.advanceTime(RestoreApplier.EXPIRY_SUSPENSION);
+        }
+        setCompaction(scenario, 0, removesTombstones ? 0 : NEVER_MILLIS);
+        runRetentionUntil(scenario, () -> {
+            var queues = stateOf(scenario.leader()).queues();
+            var progress = queues.history().manifest().compactionOf(scenario.topicId);
+            boolean awaitsTombstones = removesTombstones
+                    && progress.tombstoneIndex() > 0
+                    && QUEUES.stream()
+                            .anyMatch(queue ->
+                                    scenario.model.startOffsets[queue] < scenario.model.end(queue, READ_COMMITTED));
+            return !awaitsTombstones
+                    && covered.stream()
+                            .allMatch(entry -> entry.offset
+                                    < queues.firstOffsetFromLogIndex(
+                                            scenario.topicId, entry.queue, progress.cleanIndex() + 1));
+        });
+        setCompaction(scenario, NEVER_MILLIS, NEVER_MILLIS);
+        runRetentionUntil(scenario, () -> true);
+        return removesTombstones ? "and remove tombstones" : "";
+    }
+
+    private static void setCompaction(Scenario scenario, long lagMillis, long deleteRetentionMillis) {
+        var request = AlterTopicRequest.newBuilder().setName(scenario.topic).setAtOnce(true);
+        request.getCompactionBuilder()
+                .setCleanupPolicy(CleanupPolicy.CLEANUP_POLICY_COMPACT_DELETE)
+                .setMinLagMillis(lagMillis)
+                .setMaxLagMillis(lagMillis + 1)
+                .setDeleteRetentionMillis(deleteRetentionMillis);
+        scenario.admin(stub -> stub.alterTopic(request.build()));
+    }
+
+    /** Each round skips the pause between two compaction passes. */
+    private static void runRetentionUntil(Scenario scenario, BooleanSupplier isDone) {
+        await().until(() -> {
+            scenario.site.advanceTime(Duration.ofSeconds(10));
+            Instant now = scenario.site.clock().instant();
+            await().until(() -> scenario.leader().runDueTasks(now));
+            return isDone.getAsBoolean();
+        });
+    }
+
+    /** Ends when the leader has deleted the log segments with all messages so far. */
+    static String moveToHistory(Scenario scenario, RandomGenerator random) {
+        Broker leader = scenario.leader();
+        long lastIndex = leader.node().readIndex().join();
+        leader.node().rollSegment();
+
+        scenario.site.advanceTime(Duration.ofDays(3));
+        runRetentionUntil(scenario, () -> stateOf(leader).queues().trimIndex() >= lastIndex);
+        stateOf(leader).machine().flush();
+        runRetentionUntil(scenario, () -> leader.node().status().firstIndex() > lastIndex);
+        return "";
+    }
+
+    static String deleteTopic(Scenario scenario, RandomGenerator random) {
+        scenario.admin(stub -> stub.deleteTopic(
+                DeleteTopicRequest.newBuilder().setName(scenario.topic).build()));
+        scenario.model.isDeleted = true;
+        return "";
+    }
+
+    static String undeleteTopic(Scenario scenario, RandomGenerator random) {
+        scenario.admin(stub -> stub.undeleteTopic(UndeleteRequest.newBuilder()
+                .setName(scenario.topic)
+                .setId(scenario.topicId)
+                .build()));
+        scenario.model.isDeleted = false;
+        scenario.awaitRoute();
+        return "";
+    }
+
+    static String changeLeader(Scenario scenario, RandomGenerator random) {
+        return transferLeadership(scenario, (scenario.site.leader().replica() + random.nextInt(2)) % 3 + 1);
+    }
+
+    /** Raft abandons a transfer that takes longer than an election timeout. */
+    private static String transferLeadership(Scenario scenario, int replica) {
+        await().ignoreException(CommandFailure.class).until(() -> {
+            scenario.admin(stub -> stub.transferLeadership(
+                    TransferLeadershipRequest.newBuilder().setToId(replica).build()));
+            return scenario.site.leader().replica() == replica;
+        });
+        scenario.site.awaitReady();
+        return "replica " + replica;
+    }
+
+    /** The replica rebuilds its state from the state store, or else from the log. */
+    static String restartReplica(Scenario scenario, RandomGenerator random) {
+        Site.Id follower = Site.firstGroupReplica(scenario.site.leader().replica() == 2 ? 3 : 2);
+        if (random.nextBoolean()) {
+            stateOf(scenario.site.broker(follower)).machine().flush();
+        }
+        scenario.site.stop(follower);
+        scenario.site.start(follower);
+        scenario.site.awaitReady();
+        return transferLeadership(scenario, follower.replica());
+    }
+
+    /** A later restore replays the operations from here on, and takes the earlier ones from a checkpoint. */
+    static String enableBackup(Scenario scenario, RandomGenerator random) {
+        if (!scenario.leader().backupState().mode().isArchiving()) {
+            scenario.site.enableBackup();
+        }
+        return "";
+    }
+
+    /** Commits the open transactions, and restores the cluster to the time before that, which aborts them. */
+    static String restore(Scenario scenario, RandomGenerator random) throws IOException {
+        Site site = scenario.site;
+        enableBackup(scenario, random);
+        Instant time = site.clock().instant().plusSeconds(1);
+        site.advanceTime(Duration.ofSeconds(2));
+        scenario.kafka.transactions.forEach((id, producer) -> {
+            producer.commitTransaction();
+            scenario.model.endTransaction(id, false);
+        });
+        scenario.admin(stub -> stub.createTopic(CreateTopicRequest.newBuilder()
+                .setName("undone")
+                .setQueueCount(1)
+                .build()));
+        site.awaitArchived();
+        scenario.disconnect();
+        site.wipeAll();
+        site.restoreAll(Optional.of(time)).awaitRestores("ready");
+        site.promote("--take-over");
+        scenario.connect();
+        return "";
+    }
+}

@@ -1,0 +1,181 @@
+package io.argosy.cli.combination;
+
+import static io.argosy.cli.combination.Scenario.pick;
+import static io.argosy.cli.combination.TopicModel.QUEUES;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.apache.kafka.common.IsolationLevel.READ_COMMITTED;
+import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.cli.combination.TopicModel.Entry;
+import io.argosy.cli.combination.TopicModel.Row;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.server.remoting.RequestCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
+
+/** The {@link Reader}s of the four client protocols. */
+final class ClientReaders {
+
+    private ClientReaders() {}
+
+    /** Half of the reads begin inside the queue, and so inside batches and gaps. */
+    private static long pickStart(Scenario scenario, RandomGenerator random, int queue, IsolationLevel isolation) {
+        return random.nextBoolean()
+                ? scenario.model.startOffsets[queue]
+                : scenario.pickOffset(random, queue, isolation);
+    }
+
+    static void fetch(Scenario scenario, RandomGenerator random, IsolationLevel isolation) {
+        for (int queue : QUEUES) {
+            long from = pickStart(scenario, random, queue, isolation);
+            assertThat(scenario.kafka.read(queue, from, scenario.model.end(queue, isolation), isolation))
+                    .as("from %d/%d", queue, from)
+                    .map(record -> tuple(record.offset(), record.timestamp(), KafkaClients.contentOf(record)))
+                    .isEqualTo(scenario.model.readable(queue, from, isolation).stream()
+                            .map(entry -> tuple(entry.offset, entry.recordMillis, entry.content))
+                            .toList());
+        }
+    }
+
+    static void listOffsets(Scenario scenario, RandomGenerator random, IsolationLevel isolation) throws Exception {
+        TopicModel model = scenario.model;
+        assertThat(scenario.kafka.listOffsets(OffsetSpec.earliest(), isolation))
+                .as("earliest")
+                .isEqualTo(QUEUES.stream()
+                        .map(queue -> model.startOffsets[queue] + "@-1")
+                        .toList());
+        assertThat(scenario.kafka.listOffsets(OffsetSpec.latest(), isolation))
+                .as("latest")
+                .isEqualTo(QUEUES.stream()
+                        .map(queue -> model.end(queue, isolation) + "@-1")
+                        .toList());
+        for (int i = 0; i < 3 && !model.entries.isEmpty(); i++) {
+            long millis = pick(random, model.entries).recordMillis + i % 2;
+            assertThat(scenario.kafka.listOffsets(OffsetSpec.forTimestamp(millis), isolation))
+                    .as("time %d", millis)
+                    .isEqualTo(scan(
+                            model,
+                            isolation,
+                            entries -> entries.filter(entry -> entry.recordMillis >= millis)
+                                    .findFirst()));
+        }
+        assertThat(scenario.kafka.listOffsets(OffsetSpec.maxTimestamp(), isolation))
+                .as("highest time")
+                .isEqualTo(scan(
+                        model,
+                        isolation,
+                        entries -> entries.reduce(
+                                (first, next) -> next.recordMillis > first.recordMillis ? next : first)));
+    }
+
+    private static List<String> scan(
+            TopicModel model, IsolationLevel isolation, Function<Stream<Entry>, Optional<Entry>> selector) {
+        return QUEUES.stream()
+                .map(queue -> selector.apply(model.readable(queue, 0, isolation).stream())
+                        .map(entry -> entry.offset + "@" + entry.recordMillis)
+                        .orElse("-1@-1"))
+                .toList();
+    }
+
+    static void pullWithArgosy(Scenario scenario, RandomGenerator random) {
+        PullConsumer consumer = scenario.pullConsumer;
+        for (int id : QUEUES) {
+            QueueRef queue = scenario.queue(id);
+            long end = scenario.model.end(id, READ_COMMITTED);
+            assertThat(consumer.beginningOffset(queue)).isEqualTo(scenario.model.startOffsets[id]);
+            assertThat(consumer.endOffset(queue)).isEqualTo(end);
+            long millis = pickSendTime(scenario, random);
+            assertOffsetOfStoreTime(scenario.model, id, millis, consumer.offsetAt(queue, Instant.ofEpochMilli(millis)));
+            long from = pickStart(scenario, random, id, READ_COMMITTED);
+            consumer.assign(queue, from);
+            List<ReceivedMessage> messages = new ArrayList<>();
+            Scenario.repeatUntil(
+                    () -> consumer.position(queue) >= end, () -> messages.addAll(consumer.poll(Duration.ofMillis(10))));
+            assertThat(messages)
+                    .as("from %d/%d", id, from)
+                    .map(message -> Row.of(
+                            message.queue().queueId(),
+                            message.queueOffset(),
+                            message.keys(),
+                            new String(message.body(), ISO_8859_1),
+                            message.properties()))
+                    .isEqualTo(textRows(scenario.model.readable(id, from, READ_COMMITTED)));
+            consumer.unassign(queue);
+        }
+    }
+
+    static void pullWithRemoting(Scenario scenario, RandomGenerator random) throws IOException {
+        for (int queue : QUEUES) {
+            long millis = random.nextBoolean() ? 1 : pickSendTime(scenario, random);
+            long from = scenario.rocketMq.offsetWithRemoting(RequestCode.GET_OFFSET_BY_TIME, queue, millis);
+            assertOffsetOfStoreTime(scenario.model, queue, millis, from);
+            assertThat(scenario.rocketMq.pullWithRemoting(queue, from))
+                    .as("from %d/%d", queue, from)
+                    .isEqualTo(textRows(scenario.model.readable(queue, from, READ_COMMITTED)));
+        }
+    }
+
+    private static long pickSendTime(Scenario scenario, RandomGenerator random) {
+        return scenario.model.entries.isEmpty() ? 1 : pick(random, scenario.model.entries).sentMillis;
+    }
+
+    /** Any offset of a gap is right, if a consumer that starts there gets the same messages. */
+    private static void assertOffsetOfStoreTime(TopicModel model, int queue, long millis, long offset) {
+        assertThat(offset)
+                .as("store time %d in queue %d", millis, queue)
+                .isBetween(model.startOffsets[queue], model.end(queue, READ_COMMITTED));
+        assertThat(textRows(model.readable(queue, offset, READ_COMMITTED)))
+                .as("from store time %d", millis)
+                .isEqualTo(textRows(model.readable(queue, 0, READ_COMMITTED).stream()
+                        .filter(entry -> entry.sentMillis >= millis)
+                        .toList()));
+    }
+
+    /** One consumer group continues where it was, or is reset. Its lag must fall to the offsets that are held back. */
+    static void receiveWithGrpc(Scenario scenario, RandomGenerator random) {
+        TopicModel model = scenario.model;
+        String group = scenario.topic + "-grpc";
+        if (random.nextBoolean() && !model.acknowledged.isEmpty()) {
+            scenario.admin(stub -> stub.seekGroup(SeekGroupRequest.newBuilder()
+                    .setGroup(group)
+                    .setTopic(scenario.topic)
+                    .setEarliest(true)
+                    .build()));
+            model.acknowledged.clear();
+        }
+        List<Entry> unread = new ArrayList<>(model.readable(READ_COMMITTED));
+        unread.removeAll(model.acknowledged);
+        model.acknowledged.addAll(unread);
+        List<Row> received = new ArrayList<>();
+        await().pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
+            received.addAll(scenario.rocketMq.receiveWithGrpc(group));
+            assertThat(received).hasSizeGreaterThanOrEqualTo(unread.size());
+            if (!model.acknowledged.isEmpty()) {
+                AdminReaders.lagOf(scenario, group)
+                        .forEach((queue, lag) -> assertThat(lag)
+                                .as("lag in queue %d", queue)
+                                .isEqualTo(model.end(queue, READ_UNCOMMITTED) - model.end(queue, READ_COMMITTED)));
+            }
+        });
+        assertThat(received).containsExactlyInAnyOrderElementsOf(textRows(unread));
+    }
+
+    static List<Row> textRows(List<Entry> entries) {
+        return entries.stream().map(Entry::textRow).toList();
+    }
+}

@@ -1,0 +1,191 @@
+package io.argosy.cli.combination;
+
+import static io.argosy.cli.combination.Scenario.pick;
+
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.cli.backup.Site;
+import io.argosy.wire.testing.LongRun;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Applies random sequences of {@link Operation}s to a topic on three replicas. After each operation, every {@link Reader} must
+ * agree with the {@link TopicModel}. {@code -Dargosy.firstSeed} and {@code -Dargosy.seeds} select the sequences, and
+ * {@code -Dargosy.replays} limits the attempts to shorten one that fails.
+ */
+class FeatureCombinationTest {
+
+    private static final int STEPS = 16;
+    private static final int REPLAYS_MAX = Integer.getInteger("argosy.replays", 60);
+
+    /** Bounds the consumer groups, backups and skipped time that earlier sequences leave behind. */
+    private static final int SEQUENCES_PER_CLUSTER = 50;
+
+    @TempDir
+    private static Path root;
+
+    private static @Nullable Site site;
+    private static int sequenceCount;
+
+    /** @param seed decides the parameters of the operation and of the reads after it */
+    private record Step(Operation operation, long seed) {}
+
+    /** @param source the name of the reader or operation that failed in the last step */
+    private record Failure(String source, List<Step> steps, List<String> descriptions, Throwable cause) {
+        @Override
+        public String toString() {
+            return "'" + source + "' fails after:\n  " + String.join("\n  ", descriptions) + "\n" + cause;
+        }
+    }
+
+    static IntStream seeds() {
+        int first = Integer.getInteger("argosy.firstSeed", 1);
+        return IntStream.range(first, first + Integer.getInteger("argosy.seeds", LongRun.ENABLED ? 100 : 1));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void everyReaderAgreesWithAPlainListAfterEveryOperation(int seed) throws Exception {
+        var random = new SplittableRandom(seed);
+        List<Operation> weighted = Operation.ALL.stream()
+                .flatMap(operation -> Collections.nCopies(operation.weight(), operation).stream())
+                .toList();
+        var steps = Stream.generate(() -> new Step(pick(random, weighted), random.nextLong()));
+
+        List<Failure> failures = new ArrayList<>();
+        for (Failure failure : run(steps.iterator(), Reader.ALL)) {
+            failures.add(shrink(failure));
+        }
+
+        if (!failures.isEmpty()) {
+            throw new AssertionError(
+                    "seed " + seed + ": "
+                            + failures.stream().map(Failure::toString).collect(Collectors.joining("\n\n")),
+                    failures.get(0).cause);
+        }
+    }
+
+    /** Skips the steps that are not possible. Returns the first failure of each reader, and that of an operation, which ends the run. */
+    private static List<Failure> run(Iterator<Step> steps, List<Reader> readers) throws Exception {
+        List<Failure> failures = new ArrayList<>();
+        List<Step> applied = new ArrayList<>();
+        List<String> descriptions = new ArrayList<>();
+        String activity = "create the topic";
+        try (var scenario = new Scenario(nextSite(), "topic" + sequenceCount)) {
+            while (applied.size() < STEPS && steps.hasNext()) {
+                Step step = steps.next();
+                if (!step.operation.isPossible().test(scenario)) {
+                    continue;
+                }
+                activity = step.operation.name();
+                applied.add(step);
+                scenario.beginStep();
+                descriptions.add(
+                        activity + " " + step.operation.action().apply(scenario, new SplittableRandom(step.seed)));
+                for (Reader reader : readers) {
+                    try {
+                        if (failures.stream().noneMatch(failure -> failure.source.equals(reader.name()))) {
+                            reader.check()
+                                    .verify(
+                                            scenario,
+                                            new SplittableRandom(
+                                                    step.seed + reader.name().hashCode()));
+                        }
+                    } catch (Exception | AssertionError e) {
+                        failures.add(new Failure(reader.name(), List.copyOf(applied), List.copyOf(descriptions), e));
+                    }
+                }
+            }
+            activity = "clean up";
+        } catch (Exception | AssertionError e) {
+            failures.add(new Failure(activity, applied, descriptions, e));
+            stopSite();
+        }
+        return failures;
+    }
+
+    /** Removes ever smaller parts of the sequence for as long as the same reader or operation fails. */
+    private static Failure shrink(Failure failure) throws Exception {
+        List<Reader> readers = Reader.ALL.stream()
+                .filter(reader -> reader.name().equals(failure.source))
+                .toList();
+        // A replay that ends in a timeout takes a minute.
+        int replaysLeft = failure.cause instanceof ConditionTimeoutException ? REPLAYS_MAX / 10 : REPLAYS_MAX;
+        Failure shortest = failure;
+        for (int length = failure.steps.size() / 2; length > 0; length /= 2) {
+            for (int from = 0; from + length < shortest.steps.size() && replaysLeft-- > 0; ) {
+                List<Step> steps = new ArrayList<>(shortest.steps);
+                steps.subList(from, from + length).clear();
+                var repeated = run(steps.iterator(), readers).stream()
+                        .filter(other -> other.source.equals(failure.source))
+                        .findFirst();
+                shortest = repeated.orElse(shortest);
+                from += repeated.isPresent() ? 0 : length;
+            }
+        }
+        return shortest;
+    }
+
+    private static Site nextSite() throws Exception {
+        if (++sequenceCount % SEQUENCES_PER_CLUSTER == 0) {
+            stopSite();
+        }
+        if (site == null) {
+            site = new Site(root.resolve("from-" + sequenceCount), "site", 1);
+            site.configure(FeatureCombinationTest::withoutAutoCreation).createGroups();
+        }
+        return site;
+    }
+
+    /** A Kafka producer's refresh of its metadata would create a deleted topic again. */
+    private static BrokerConfig withoutAutoCreation(BrokerConfig config) {
+        return new BrokerConfig(
+                config.group(),
+                config.replica(),
+                config.replicas(),
+                config.hosts(),
+                config.peerAddressOverrides(),
+                config.listen(),
+                config.dataDir(),
+                config.secretFile(),
+                config.nameServers(),
+                config.tls(),
+                config.connectionsPerAddress(),
+                config.disconnectTimeout(),
+                config.acceptsRemotingClients(),
+                config.acceptsKafkaClients(),
+                /* kafkaLocalAdmin= */ true,
+                config.openTo(),
+                config.raft(),
+                new TopicDefaults(
+                        new TopicCatalog.AutoCreate(false, 1), config.topics().retention()),
+                config.memory(),
+                config.registrationHeartbeat(),
+                config.consumerGroupExpiry(),
+                config.backup());
+    }
+
+    @AfterAll
+    static void stopSite() {
+        Site stopped = site;
+        site = null;
+        if (stopped != null) {
+            stopped.close();
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.argosy.cli.combination;
+
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+
+/**
+ * One kind of step in a random sequence. A new feature adds a row to {@link #ALL}.
+ *
+ * @param weight how often it is chosen, compared with the other operations that are possible
+ */
+record Operation(String name, int weight, Predicate<Scenario> isPossible, Action action) {
+
+    interface Action {
+        /** Changes the cluster and the model alike, and returns the details for a failure report. */
+        String apply(Scenario scenario, RandomGenerator random) throws Exception;
+    }
+
+    private static final Predicate<Scenario> ALWAYS = scenario -> true;
+    private static final Predicate<Scenario> TOPIC_EXISTS = scenario -> !scenario.model.isDeleted;
+    private static final Predicate<Scenario> HAS_MESSAGES =
+            TOPIC_EXISTS.and(scenario -> !scenario.model.entries.isEmpty());
+    private static final Predicate<Scenario> IN_TRANSACTION = scenario -> !scenario.kafka.transactions.isEmpty();
+    private static final Predicate<Scenario> HAS_KAFKA_OFFSETS = TOPIC_EXISTS.and(
+            scenario -> !scenario.model.kafkaOffsets.isEmpty() || !scenario.model.stagedOffsets.isEmpty());
+
+    static final List<Operation> ALL = List.of(
+            new Operation("send with Kafka", 20, TOPIC_EXISTS, ClientOperations::sendWithKafka),
+            new Operation("send with Argosy", 8, TOPIC_EXISTS, ClientOperations::sendWithArgosy),
+            new Operation("send with gRPC", 6, TOPIC_EXISTS, ClientOperations::sendWithGrpc),
+            new Operation("send with remoting", 6, TOPIC_EXISTS, ClientOperations::sendWithRemoting),
+            new Operation("import an export", 6, HAS_MESSAGES, ClientOperations::importAnExport),
+            new Operation("open a transaction", 14, TOPIC_EXISTS, ClientOperations::openTransaction),
+            new Operation(
+                    "send in a transaction", 8, TOPIC_EXISTS.and(IN_TRANSACTION), ClientOperations::sendInTransaction),
+            new Operation("stage an offset", 12, TOPIC_EXISTS.and(IN_TRANSACTION), ClientOperations::stageOffset),
+            new Operation(
+                    "commit",
+                    16,
+                    IN_TRANSACTION,
+                    (scenario, random) -> ClientOperations.endTransaction(scenario, random, true)),
+            new Operation(
+                    "abort",
+                    16,
+                    IN_TRANSACTION,
+                    (scenario, random) -> ClientOperations.endTransaction(scenario, random, false)),
+            new Operation("commit a Kafka offset", 4, HAS_MESSAGES, ClientOperations::commitKafkaOffset),
+            new Operation("commit a pull offset", 4, HAS_MESSAGES, ClientOperations::commitPullOffset),
+            new Operation("delete Kafka offsets", 12, HAS_KAFKA_OFFSETS, ClientOperations::deleteKafkaOffsets),
+            new Operation("truncate", 14, HAS_MESSAGES, AdminOperations::truncate),
+            new Operation("compact", 14, HAS_MESSAGES, AdminOperations::compact),
+            new Operation("move to history", 6, HAS_MESSAGES, AdminOperations::moveToHistory),
+            new Operation("delete the topic", 4, HAS_MESSAGES, AdminOperations::deleteTopic),
+            new Operation("undelete the topic", 40, TOPIC_EXISTS.negate(), AdminOperations::undeleteTopic),
+            new Operation("change the leader", 5, ALWAYS, AdminOperations::changeLeader),
+            new Operation("restart a replica and make it lead", 1, ALWAYS, AdminOperations::restartReplica),
+            new Operation("enable the backup", 1, ALWAYS, AdminOperations::enableBackup),
+            new Operation("restore", 1, ALWAYS, AdminOperations::restore));
+}

@@ -1,0 +1,191 @@
+package io.argosy.cli.combination;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.cli.TestClusters;
+import io.argosy.cli.combination.TopicModel.Entry;
+import io.argosy.cli.combination.TopicModel.Row;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A gRPC and a remoting connection to one replica, for one topic. They send single requests, because RocketMQ's clients take
+ * seconds to start and to find a new topic.
+ */
+final class RocketMqConnections implements AutoCloseable {
+
+    private final String topic;
+    private final ManagedChannel channel;
+    private final RemotingSocket remoting;
+
+    RocketMqConnections(int port, String topic) throws IOException {
+        this.topic = topic;
+        this.remoting = new RemotingSocket(port, "", "");
+        var headers = new Metadata();
+        headers.put(ClientHeaders.CLIENT_ID, topic);
+        headers.put(ClientHeaders.LANGUAGE, "JAVA");
+        this.channel = ManagedChannelBuilder.forAddress("127.0.0.1", port)
+                .usePlaintext()
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .build();
+    }
+
+    private MessagingServiceGrpc.MessagingServiceBlockingStub grpc() {
+        return MessagingServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TestClusters.TIMEOUT);
+    }
+
+    private static Resource resource(String name) {
+        return Resource.newBuilder().setName(name).build();
+    }
+
+    private static Map<String, String> propertiesOf(Entry entry) {
+        return entry.content.value() == null ? Map.of(MessageAttributeRules.NULL_PROPERTY, "true") : Map.of();
+    }
+
+    private static ByteString bodyOf(Entry entry) {
+        return ByteString.copyFromUtf8(Objects.toString(entry.content.value(), ""));
+    }
+
+    void sendWithGrpc(List<Entry> entries) {
+        var request = SendMessageRequest.newBuilder();
+        for (Entry entry : entries) {
+            entry.id = topic + "-" + entry.queue + "-" + entry.offset;
+            request.addMessagesBuilder()
+                    .setTopic(resource(topic))
+                    .setBody(bodyOf(entry))
+                    .putAllUserProperties(propertiesOf(entry))
+                    .getSystemPropertiesBuilder()
+                    .setMessageId(entry.id)
+                    .setQueueId(entry.queue)
+                    .addKeys(requireNonNull(entry.content.key()));
+        }
+        var response = grpc().sendMessage(request.build());
+        assertThat(response.getStatus().getCode()).as("%s", response).isEqualTo(Code.OK);
+        assertThat(response.getEntriesList())
+                .map(SendResultEntry::getOffset)
+                .isEqualTo(entries.stream().map(entry -> entry.offset).toList());
+    }
+
+    /** Receives and acknowledges the messages that are available now. */
+    List<Row> receiveWithGrpc(String group) {
+        var request =
+                ReceiveMessageRequest.newBuilder().setGroup(resource(group)).setBatchSize(32);
+        request.getMessageQueueBuilder().setTopic(resource(topic)).setId(-1);
+        request.getInvisibleDurationBuilder().setSeconds(600);
+        request.getLongPollingTimeoutBuilder().setNanos(1_000_000);
+        var ack = AckMessageRequest.newBuilder().setGroup(resource(group)).setTopic(resource(topic));
+        List<Row> rows = new ArrayList<>();
+        grpc().receiveMessage(request.build()).forEachRemaining(response -> {
+            if (response.hasMessage()) {
+                var system = response.getMessage().getSystemProperties();
+                ack.addEntriesBuilder().setMessageId(system.getMessageId()).setReceiptHandle(system.getReceiptHandle());
+                rows.add(rowOf(system.getQueueId(), system.getQueueOffset(), response.getMessage()));
+            } else if (response.hasStatus()) {
+                assertThat(response.getStatus().getCode()).as("%s", response).isIn(Code.OK, Code.MESSAGE_NOT_FOUND);
+            }
+        });
+        if (!rows.isEmpty()) {
+            assertThat(grpc().ackMessage(ack.build()).getStatus().getCode()).isEqualTo(Code.OK);
+        }
+        return rows;
+    }
+
+    static Row rowOf(int queue, long offset, Message message) {
+        return Row.of(
+                queue,
+                offset,
+                message.getSystemProperties().getKeysList(),
+                message.getBody().toStringUtf8(),
+                message.getUserPropertiesMap());
+    }
+
+    /** Sends the messages, which must belong to one queue, as one batch. */
+    void sendWithRemoting(List<Entry> entries) throws IOException {
+        ByteBuffer batch = ByteBuffer.allocate(256 * entries.size());
+        for (Entry entry : entries) {
+            entry.id = topic + "-" + entry.queue + "-" + entry.offset;
+            Map<String, String> properties = new TreeMap<>(propertiesOf(entry));
+            properties.put("KEYS", requireNonNull(entry.content.key()));
+            properties.put("UNIQ_KEY", entry.id);
+            byte[] encoded = RemotingSocket.properties(properties).getBytes(ISO_8859_1);
+            byte[] body = bodyOf(entry).toByteArray();
+            batch.putInt(22 + body.length + encoded.length).putLong(0).putInt(0);
+            batch.putInt(body.length).put(body).putShort((short) encoded.length).put(encoded);
+        }
+        var fields = RemotingSocket.sendRequestFields(topic, "queueId", "" + entries.get(0).queue, "batch", "true");
+        var response = remoting.call(RemotingSocket.SEND_CODE, fields, ByteString.copyFrom(batch.flip()));
+        assertThat(response.field("queueOffset")).as(response.remark()).isEqualTo("" + entries.get(0).offset);
+    }
+
+    /** Pulls a few messages at a time, until the broker has no more. */
+    List<Row> pullWithRemoting(int queue, long from) throws IOException {
+        List<Row> rows = new ArrayList<>();
+        for (long offset = from; ; ) {
+            var response = call(
+                    RequestCode.PULL,
+                    queue,
+                    Map.of("consumerGroup", topic + "-remoting", "queueOffset", "" + offset, "maxMsgNums", "5"));
+            if (response.code() == RemotingResponseCode.NO_MESSAGE) {
+                return rows;
+            }
+            assertThat(response.code())
+                    .as("%s", response)
+                    .isIn(RemotingResponseCode.SUCCESS, RemotingResponseCode.NO_MATCHING_MESSAGE);
+            response.messages()
+                    .forEach(message -> rows.add(Row.of(
+                            queue,
+                            message.queueOffset(),
+                            Stream.ofNullable(message.properties().get("KEYS")).toList(),
+                            message.body(),
+                            message.properties())));
+            long next = Long.parseLong(response.field("nextBeginOffset"));
+            assertThat(next).isGreaterThan(offset);
+            offset = next;
+        }
+    }
+
+    long offsetWithRemoting(RequestCode lookup, int queue, long timeMillis) throws IOException {
+        var response = call(lookup, queue, Map.of("timestamp", "" + timeMillis));
+        assertThat(response.code()).as(response.remark()).isZero();
+        return Long.parseLong(response.field("offset"));
+    }
+
+    private RemotingSocket.ReceivedFrame call(RequestCode code, int queue, Map<String, String> more)
+            throws IOException {
+        Map<String, String> fields = new TreeMap<>(more);
+        fields.putAll(Map.of("topic", topic, "queueId", "" + queue));
+        return remoting.call(code.number(), fields, "");
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.shutdownNow();
+        remoting.close();
+    }
+}
