@@ -588,7 +588,7 @@ wait_for_route() {
   done
 }
 
-# wait_for_feature_level: a new broker group starts at level 1, and rejects newer features until its leader has raised the level.
+# wait_for_feature_level: a new broker group of an earlier release is ready while it still rejects features above level 1.
 wait_for_feature_level() {
   local n end=$((SECONDS + 10))
   for n in $(replicas); do
@@ -717,7 +717,7 @@ case $command in
       admin raft bootstrap --admin "127.0.0.1:$(($(replica_port 1) + 2))"
       rm -f "$dir/bootstrap-unfinished"
       wait_for_route
-      wait_for_feature_level
+      [ -z "${CHAOS_RELEASE:-}" ] || wait_for_feature_level
     fi
     members=''
     for name in $to_start; do

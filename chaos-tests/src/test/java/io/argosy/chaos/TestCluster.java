@@ -65,8 +65,8 @@ final class TestCluster extends ProcessCluster {
 
     static Map<String, String> withTestDefaults(Map<String, String> environment) {
         Map<String, String> settings = new HashMap<>(environment);
-        // With -Xshare, cluster.sh builds no class archive. The ordinary run has too few starts to gain from one.
-        String options = String.join(" ", JVM_FLAGS) + (LongRun.ENABLED ? "" : " -Xshare:auto");
+
+        String options = String.join(" ", JVM_FLAGS);
         settings.putIfAbsent("ARGOSY_JAVA_OPTS", options);
         settings.putIfAbsent("JAVA_OPTS", options);
         if (!LongRun.PRODUCTION_HEARTBEATS) {

@@ -17,8 +17,10 @@ public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
         long max = index.maxOffset(topicId, queueId);
         int[] rangesLeft = {EXAMINED_RANGES_MAX};
 
+        var aborts = new AbortLookup(index, topicId, queueId);
         index.visitRanges(topicId, queueId, end[0], max, range -> {
-            if (isCommitted(range)) {
+            // Cheaper than isCommitted. It errs only for an abort that is just being applied.
+            if (!index.transactions().contains(range.transaction(), topicId, queueId) && !aborts.isAborted(range)) {
                 end[0] = range.endOffset();
             }
             return --rangesLeft[0] > 0;

@@ -444,7 +444,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 : storeTimeMillisAt(topicId, queueId, newest);
     }
 
-    /** Returns the offset of a log entry's message; empty if it was deleted, was never appended, is aborted, lost or not stable. */
+    /** Returns the offset of a log entry's message; empty if it was deleted, was never appended, is aborted, lost or uncommitted. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         return locator.offsetOf(topicId, queueId, logIndex, ordinal);
     }

@@ -290,6 +290,19 @@ class ProducerTransactionTableTest {
         assertThat(leader.state.transactions().hasStagedOffset(QUEUE)).isFalse();
     }
 
+    /** Replicas of the earlier release apply the same entries. */
+    @Test
+    void deletionKeepsAStagedOffsetAtFeatureLevel21() {
+        leader.startAtLevel(21);
+        Claim a = steps.begin(steps.init("a"));
+        stage(a, false, 1);
+
+        leader.commit(new DeleteConsumerGroup(1, "g", 0, 0));
+        steps.end(a, true);
+
+        assertThat(committedOffset()).contains(1L);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void commitDoesNotRestoreADeletedOffset(boolean deletesWholeGroup) {
