@@ -347,6 +347,14 @@ final class FetchingClusterTest {
     }
 
     @Test
+    void followerThatLacksAQueueSendsTheClientToAnotherReplica() throws Exception {
+        try (Stream stream = new Stream(cluster.awaitLeader() % 3 + 1)) {
+            assertThat(stream.fetch(request("unknown", 0, 0, 0, 1)).getCode()).isEqualTo(Code.HA_NOT_AVAILABLE_VALUE);
+            assertThat(stream.fetch(request("old", 999, 0, 0, 1)).getCode()).isEqualTo(Code.HA_NOT_AVAILABLE_VALUE);
+        }
+    }
+
+    @Test
     void manyRequestsOfOneStreamAreAllAnswered() throws Exception {
         try (Stream stream = new Stream(cluster.awaitLeader())) {
             for (int i = 0; i < 500; i++) {

@@ -6,6 +6,7 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.consume.RecreatedTopicOffsetGuard.ClientPosition;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
@@ -71,8 +72,16 @@ final class BatchReadService implements BatchReader {
 
         @Override
         public Cursor open(Caller caller, QueueName queue, String clientTopic, long offset) {
-            TopicView topic =
-                    shared.dependencies().topicAccess().requireAuthorizedTopic(caller, Use.READ, queue.topic());
+            Optional<TopicView> found =
+                    shared.dependencies().topicAccess().findAuthorizedTopic(caller, Use.READ, queue.topic());
+            // A follower may not have applied the entry that created the queue, or undeleted its topic.
+            if (found.filter(known -> known.hasQueue(queue.queueId())).isEmpty()
+                    && !shared.dependencies().leadership().view().isLeader()) {
+                throw new BrokerError(
+                        ErrorCode.HA_NOT_AVAILABLE,
+                        "this follower does not have the queue of topic " + clientTopic + ", the leader may");
+            }
+            TopicView topic = found.orElseThrow(() -> TopicAccessChecker.notFound(queue.topic()));
             if (!topic.hasQueue(queue.queueId())) {
                 throw new BrokerError(
                         ErrorCode.BAD_REQUEST,

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *   <li>MESSAGE_NOT_FOUND: no message arrived in time.
  *   <li>OFFSET_NOT_FOUND: the offset is out of range, and next_offset is the nearest valid offset. Only the leader
  *       reports an offset past the end, because followers may lag.
- *   <li>HA_NOT_AVAILABLE: the entry is missing or corrupt on this replica, but another replica may have it.
+ *   <li>HA_NOT_AVAILABLE: the entry is missing or corrupt on this replica, or a follower lacks the queue, but another replica may have it.
  *   <li>PRECONDITION_FAILED: the offset belongs to a deleted topic of the same name, and next_offset is the first
  *       offset of the new topic.
  *   <li>ILLEGAL_TOPIC, TOPIC_NOT_FOUND, ILLEGAL_OFFSET, BAD_REQUEST: the request is invalid.
