@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -131,7 +132,7 @@ public final class Quickstart implements Callable<Integer> {
                     })
                     .exceptionally(failure -> {
                         failedSends.incrementAndGet();
-                        print("    send failed: %s", failure.getCause());
+                        print("    send failed: %s", Objects.requireNonNullElse(failure.getCause(), failure));
                         return null;
                     })
                     .thenRun(() -> reportProgress(third)));

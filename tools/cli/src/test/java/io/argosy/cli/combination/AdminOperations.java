@@ -51,7 +51,7 @@ final class AdminOperations {
     }
 
     static String compact(Scenario scenario, RandomGenerator random) {
-        boolean removesTombstones = random.nextBoolean() && scenario.kafka.transactions.isEmpty();
+        boolean removesTombstones = random.nextBoolean() && !scenario.hasOpenTransaction();
         List<Entry> covered = scenario.model.compact(removesTombstones);
         scenario.model.needsKeys = true;
         if (stateOf(scenario.leader())

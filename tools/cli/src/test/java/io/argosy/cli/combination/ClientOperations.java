@@ -68,7 +68,7 @@ final class ClientOperations {
         try (var producer = scenario.kafka.newProducer(pick(random, CODECS), null)) {
             List<Entry> batch = newBatch(scenario, random, pick(random, QUEUES), KAFKA_KEYS);
             // While a transaction is open, compaction would depend on the order in which two queues were written.
-            if (random.nextBoolean() && scenario.kafka.transactions.isEmpty()) {
+            if (random.nextBoolean() && !scenario.hasOpenTransaction()) {
                 batch.addAll(newBatch(scenario, random, pick(random, QUEUES), KAFKA_KEYS));
             }
             scenario.kafka.send(producer, batch);

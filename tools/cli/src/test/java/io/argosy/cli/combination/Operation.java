@@ -16,11 +16,10 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
         String apply(Scenario scenario, RandomGenerator random) throws Exception;
     }
 
-    private static final Predicate<Scenario> ALWAYS = scenario -> true;
     private static final Predicate<Scenario> TOPIC_EXISTS = scenario -> !scenario.model.isDeleted;
     private static final Predicate<Scenario> HAS_MESSAGES =
             TOPIC_EXISTS.and(scenario -> !scenario.model.entries.isEmpty());
-    private static final Predicate<Scenario> IN_TRANSACTION = scenario -> !scenario.kafka.transactions.isEmpty();
+
     private static final Predicate<Scenario> HAS_KAFKA_OFFSETS = TOPIC_EXISTS.and(
             scenario -> !scenario.model.kafkaOffsets.isEmpty() || !scenario.model.stagedOffsets.isEmpty());
 
@@ -32,17 +31,24 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("import an export", 6, HAS_MESSAGES, ClientOperations::importAnExport),
             new Operation("open a transaction", 14, TOPIC_EXISTS, ClientOperations::openTransaction),
             new Operation(
-                    "send in a transaction", 8, TOPIC_EXISTS.and(IN_TRANSACTION), ClientOperations::sendInTransaction),
-            new Operation("stage an offset", 12, TOPIC_EXISTS.and(IN_TRANSACTION), ClientOperations::stageOffset),
+                    "send in a transaction",
+                    8,
+                    TOPIC_EXISTS.and(Scenario::hasOpenTransaction),
+                    ClientOperations::sendInTransaction),
+            new Operation(
+                    "stage an offset",
+                    12,
+                    TOPIC_EXISTS.and(Scenario::hasOpenTransaction),
+                    ClientOperations::stageOffset),
             new Operation(
                     "commit",
                     16,
-                    IN_TRANSACTION,
+                    Scenario::hasOpenTransaction,
                     (scenario, random) -> ClientOperations.endTransaction(scenario, random, true)),
             new Operation(
                     "abort",
                     16,
-                    IN_TRANSACTION,
+                    Scenario::hasOpenTransaction,
                     (scenario, random) -> ClientOperations.endTransaction(scenario, random, false)),
             new Operation("commit a Kafka offset", 4, HAS_MESSAGES, ClientOperations::commitKafkaOffset),
             new Operation("commit a pull offset", 4, HAS_MESSAGES, ClientOperations::commitPullOffset),
@@ -52,8 +58,8 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("move to history", 6, HAS_MESSAGES, AdminOperations::moveToHistory),
             new Operation("delete the topic", 4, HAS_MESSAGES, AdminOperations::deleteTopic),
             new Operation("undelete the topic", 40, TOPIC_EXISTS.negate(), AdminOperations::undeleteTopic),
-            new Operation("change the leader", 5, ALWAYS, AdminOperations::changeLeader),
-            new Operation("restart a replica and make it lead", 1, ALWAYS, AdminOperations::restartReplica),
-            new Operation("enable the backup", 1, ALWAYS, AdminOperations::enableBackup),
-            new Operation("restore", 1, ALWAYS, AdminOperations::restore));
+            new Operation("change the leader", 5, scenario -> true, AdminOperations::changeLeader),
+            new Operation("restart a replica and make it lead", 1, scenario -> true, AdminOperations::restartReplica),
+            new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),
+            new Operation("restore", 1, scenario -> true, AdminOperations::restore));
 }

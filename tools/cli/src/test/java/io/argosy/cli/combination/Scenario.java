@@ -91,6 +91,10 @@ final class Scenario implements AutoCloseable {
         });
     }
 
+    boolean hasOpenTransaction() {
+        return !kafka.transactions.isEmpty();
+    }
+
     QueueRef queue(int id) {
         return new QueueRef(topic, "g1", id);
     }
