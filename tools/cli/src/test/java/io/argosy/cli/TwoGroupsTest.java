@@ -18,6 +18,8 @@ import io.argosy.client.SimpleConsumer;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -31,6 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Topics and consumer groups in two broker groups, through the address of either. */
 final class TwoGroupsTest extends GrowingCluster {
@@ -95,6 +98,22 @@ final class TwoGroupsTest extends GrowingCluster {
         runOk("g2", "produce fresh -m", "a message");
         runOk("g1", "produce fresh -m", "another one");
         assertThat(sumQueueField("fresh", "messages").values()).containsExactly(2L);
+    }
+
+    @Test
+    @Order(2)
+    void importKeepsTheBrokerGroupOfAQueue(@TempDir Path temporary) throws IOException {
+        runForJson("topic create copied --queues 2 --groups 2");
+        awaitRoutes("copied");
+        Path file = Files.writeString(temporary.resolve("export.jsonl"), """
+                {"body":"a","queueId":0,"brokerGroup":"g1"}
+                {"body":"b","queueId":0,"brokerGroup":"g2"}
+                {"body":"c","queueId":1,"brokerGroup":"unknown"}
+                """);
+
+        runOk("g1", "produce copied --format json --keep-queue-ids --file", file.toString());
+
+        assertThat(sumQueueField("copied", "messages")).isEqualTo(Map.of("g1", 1L, "g2", 2L));
     }
 
     @Test

@@ -15,12 +15,14 @@ import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.admin.query.KafkaFields;
 import io.argosy.cli.messages.InputLineReader.Line;
 import io.argosy.client.Message;
+import io.argosy.client.QueueRef;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.protocol.KafkaAttributes;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +55,9 @@ final class JsonLinesFormat implements LineToMessageParser {
     private final Set<String> unknownFields = new TreeSet<>();
     private final boolean keepsIds;
     private boolean keepsQueues;
-    private boolean keepsQueueIds;
+
+    /** The index of each target queue; empty unless messages keep their queue IDs. */
+    private final Map<QueueRef, Integer> queueIndexes = new HashMap<>();
 
     /**
      * @param keepsIds whether each message gets the ID in its field {@code messageId}
@@ -69,9 +73,10 @@ final class JsonLinesFormat implements LineToMessageParser {
         keepsQueues = false;
     }
 
-    /** Sends each message to the queue that has the number of its source queue. */
-    void keepQueueIds() {
-        keepsQueueIds = true;
+    /** Sends each message to the queue that has the number of its source queue, in the same broker group if there is such a queue. */
+    void keepQueueIds(String topic, List<QueueRef> targets) {
+        targets.forEach(
+                queue -> queueIndexes.put(new QueueRef(topic, queue.group(), queue.queueId()), queueIndexes.size()));
     }
 
     @Override
@@ -166,11 +171,12 @@ final class JsonLinesFormat implements LineToMessageParser {
                 .filter(queue -> keepsQueues && priority.isEmpty())
                 .ifPresent(queue ->
                         message.partitionKey(queue + read.path("brokerGroup").asText()));
-        if (keepsQueueIds && priority.isEmpty()) {
+        if (!queueIndexes.isEmpty() && priority.isEmpty()) {
             String queueId = read.path("queueId").asText();
             CommandFailure.throwUsageErrorIf(
                     !queueId.matches("\\d{1,9}"), "--keep-queue-ids requires a queue number in the field queueId");
-            message.queueIndex(Integer.parseInt(queueId));
+            var same = new QueueRef(topic, read.path("brokerGroup").asText(), Integer.parseInt(queueId));
+            message.queueIndex(queueIndexes.getOrDefault(same, same.queueId()));
         }
         if (read.path("waits").asBoolean()) {
             message.deliverAt(deliveryTime(fieldValue(read.path("due"), "due")

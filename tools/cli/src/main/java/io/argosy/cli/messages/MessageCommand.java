@@ -252,7 +252,7 @@ public final class MessageCommand extends ParentCommand {
             }
             if (!result.blocking().isEmpty()) {
                 result.blocking().forEach(blocking -> connection.printNote(HeldBackFormat.note(blocking)));
-                connection.printNote("argosy: held-back records that were sent in a transaction are not shown yet");
+                connection.printNote("argosy: the records of open transactions are not shown");
             }
             if (result.complete()) {
                 if (result.messages().isEmpty() && connection.output().isTable()) {

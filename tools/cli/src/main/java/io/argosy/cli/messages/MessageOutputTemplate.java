@@ -19,7 +19,6 @@ final class MessageOutputTemplate {
     private static final Map<Character, Function<DisplayMessage, String>> FIELDS_BY_SPECIFIER = Map.of(
             'k', DisplayMessage::keys,
             'g', message -> message.content().messageGroup().orElse(""),
-            'v', message -> message.content().bodyText().orElseGet(message::singleLineBody),
             't', message -> message.storedAt().toString(),
             'i', DisplayMessage::id,
             'p', message -> message.content().priority().map(String::valueOf).orElse(""),
@@ -27,23 +26,30 @@ final class MessageOutputTemplate {
             'q', message -> Integer.toString(message.queueId()),
             'o', message -> Long.toString(message.offset().orElse(0L)));
 
-    private final String format;
+    /** Describes a tombstone or a hidden body, for which a user's template prints nothing. */
+    static final MessageOutputTemplate DEFAULT = new MessageOutputTemplate("%t  %k  %v", DisplayMessage::body);
 
-    private MessageOutputTemplate(String format) {
+    private final String format;
+    private final Function<DisplayMessage, String> body;
+
+    private MessageOutputTemplate(String format, Function<DisplayMessage, String> body) {
         this.format = format;
+        this.body = body;
     }
 
     /** @throws CommandFailure if the template contains an unknown field */
     static MessageOutputTemplate of(String format) {
         for (int at = format.indexOf('%'); at >= 0; at = format.indexOf('%', at + 2)) {
             if (at + 1 == format.length()
-                    || (format.charAt(at + 1) != '%' && !FIELDS_BY_SPECIFIER.containsKey(format.charAt(at + 1)))) {
+                    || ("%v".indexOf(format.charAt(at + 1)) < 0
+                            && !FIELDS_BY_SPECIFIER.containsKey(format.charAt(at + 1)))) {
                 throw CommandFailure.usage(
                         "invalid --format '" + format + "': " + format.substring(at, Math.min(format.length(), at + 2))
                                 + " is not a field. The fields are " + HELP.replace("%%", "%"));
             }
         }
-        return new MessageOutputTemplate(format);
+        return new MessageOutputTemplate(
+                format, message -> message.content().bodyText().orElseGet(message::singleLineBody));
     }
 
     boolean includesBody() {
@@ -60,7 +66,7 @@ final class MessageOutputTemplate {
                 text.append(second == 't' ? '\t' : '\n');
                 at++;
             } else if (first == '%') {
-                Function<DisplayMessage, String> field = FIELDS_BY_SPECIFIER.get(second);
+                Function<DisplayMessage, String> field = second == 'v' ? body : FIELDS_BY_SPECIFIER.get(second);
                 String value = field == null ? "%" : field.apply(message);
                 text.append(safe ? ControlCharEscaper.escape(value) : value);
                 at++;

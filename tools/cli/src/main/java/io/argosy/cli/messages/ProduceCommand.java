@@ -291,13 +291,9 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             CommandFailure.throwUsageErrorIf(source.file == null, "--format requires --file");
             lineFormat = LineToMessageParser.of(format, producerName != null, priority == null);
         }
-        if (keepsQueueIds) {
-            if (!(lineFormat instanceof JsonLinesFormat json) || queue != null || partitionKey != null) {
-                throw CommandFailure.usage(
-                        "--keep-queue-ids requires --format json, and cannot be combined with --queue or --partition-key");
-            }
-            json.keepQueueIds();
-        }
+        CommandFailure.throwUsageErrorIf(
+                keepsQueueIds && (!(lineFormat instanceof JsonLinesFormat) || queue != null || partitionKey != null),
+                "--keep-queue-ids requires --format json, and cannot be combined with --queue or --partition-key");
         CommandFailure.throwUsageErrorIf(
                 columns != null && (source.file == null || format != null),
                 "--columns requires --file and cannot be combined with --format");
@@ -401,6 +397,9 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private Producer producer(RetryingClusterClient client) {
         if (lineFormat instanceof JsonLinesFormat json && isCompacted(client)) {
             json.ignoreSourceQueues();
+        }
+        if (lineFormat instanceof JsonLinesFormat json && keepsQueueIds) {
+            json.keepQueueIds(topic, client.request(asked -> asked.queues(topic)));
         }
         return configure(client.producer()).build();
     }

@@ -74,7 +74,8 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     @Override
     public Integer call() throws InterruptedException {
         CommandFailure.throwUsageErrorIf(lines < 0 || lines > 1000, "--lines must be from 0 to 1000");
-        MessageOutputTemplate template = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
+        MessageOutputTemplate template =
+                format == null ? MessageOutputTemplate.DEFAULT : MessageOutputTemplate.of(format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.applyTo(request);
         filter.wildcardWarning().ifPresent(connection::printNote);
@@ -127,17 +128,22 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
         long endNanos = System.nanoTime() + connection.timeout().toNanos();
         int wanted = Math.max(1, lines);
         List<DisplayMessage> messages = new ArrayList<>();
-        String end = "";
-        String following = "";
+        String end = noFollow ? "" : fetchStableEnd(admin, group, request);
+        String following = end;
         do {
             var page = request.clone().setNewestFirst(true).setLimit(wanted - messages.size());
             FindMessagesResponse response = fetchPage(admin, group, page.setNext(following));
             response.getMessagesList().forEach(found -> messages.add(DisplayMessage.of(found, group.name())));
             reportOnce(group, response.getBlockingTransactionsList().stream());
-            end = end.isEmpty() ? response.getEnd() : end;
             following = response.getNext();
         } while (!following.isEmpty() && messages.size() < lines && System.nanoTime() - endNanos < 0);
         return new NewestMessages(messages, end, following.isEmpty() || messages.size() >= lines);
+    }
+
+    /** Returns the token before the topic's open Kafka transactions. A later one would skip the messages that they hold back. */
+    private static String fetchStableEnd(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
+        return fetchPage(admin, group, request.clone().setFromMillis(Long.MAX_VALUE))
+                .getEnd();
     }
 
     /** Prints the next page of new messages, and returns whether another page is available immediately. */

@@ -3,12 +3,15 @@ package io.argosy.cli.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +67,8 @@ final class KafkaTransactionCommandsTest extends ClusterPerClass {
                     "query --key invoice --oldest-first",
                     "list payments",
                     "list payments --oldest-first")) {
-                Run found = runOk("message " + search + " -o json").assertErrContains(named);
+                Run found = runOk("message " + search + " -o json")
+                        .assertErrContains(named, "records of open transactions");
                 assertThat(found.out()).doesNotContain("undecided");
                 assertThat(found.items())
                         .hasSize(search.startsWith("list") ? 3 : 1)
@@ -85,6 +89,44 @@ final class KafkaTransactionCommandsTest extends ClusterPerClass {
 
             assertThat(runOk("consume payments --until-end").lines()).hasSize(3);
             assertThat(runOk("message list payments -o json").toString()).doesNotContain("undecided", "checkout");
+        }
+    }
+
+    @Test
+    void tailThatStartsDuringATransactionPrintsEachMessageOnce() throws Exception {
+        runOk("topic create refunds --queues 2");
+        runOk("produce refunds -m first --queue 0");
+        try (var producer = transactionalProducer("refunder")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("refunds", 0, "key", "undecided"))
+                    .get();
+            runOk("produce refunds -m held --queue 0");
+            runOk("produce refunds -m elsewhere --queue 1");
+            StringWriter printed = new StringWriter();
+            // The command calls checkError before each poll, and exits if it returns true.
+            PrintWriter output = new PrintWriter(printed) {
+                private boolean committed;
+
+                @Override
+                public boolean checkError() {
+                    if (!committed) {
+                        committed = true;
+                        producer.commitTransaction();
+                        runOk("produce refunds -m last --queue 0");
+                    }
+                    return printed.toString().contains("last");
+                }
+            };
+
+            assertTimeoutPreemptively(
+                    TestClusters.TIMEOUT,
+                    () -> Run.execute(
+                            output,
+                            new PrintWriter(new StringWriter()),
+                            Run.operatorArgs(cluster, "tail refunds --format %v")));
+
+            assertThat(printed.toString().lines()).containsExactly("first", "undecided", "held", "elsewhere", "last");
         }
     }
 

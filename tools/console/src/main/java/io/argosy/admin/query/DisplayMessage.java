@@ -291,8 +291,11 @@ public record DisplayMessage(
             return "(not shown: requires permission to " + content.missingPermissionText + ")";
         }
         if (content.isTombstone()) {
-            Optional<String> key =
-                    content.messageGroup.or(() -> content.keyLabels().stream().findFirst());
+            Optional<String> key = content.kafka
+                    .key()
+                    .map(KafkaFields::label)
+                    .or(content::messageGroup)
+                    .or(() -> content.keys.stream().findFirst());
             return "(tombstone" + key.map(text -> " of key " + text).orElse("") + ")";
         }
         return content.bodyText.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");

@@ -21,7 +21,7 @@ const base64Label = base64 => `base64:${base64}`;
 const searchedKey = query => (query.get('keyBase64') ? base64Label(query.get('keyBase64')) : query.get('key') || '');
 const keysOf = m => (m.keyBase64 === undefined ? m.keys : [base64Label(m.keyBase64), ...m.keys]);
 const headerText = x => `${x.name ?? base64Label(x.nameBase64)} = ${x.value === null ? '(null)' : x.value ?? base64Label(x.valueBase64)}`;
-const heldBackQueues = a => heldBackSection(a.blockingTransactions, L('Held-back records that were sent in a transaction are not shown yet.', '被阻挡的记录中，在事务内发送的暂不显示。'));
+const heldBackQueues = a => heldBackSection(a.blockingTransactions, L('The records of open transactions are not shown.', '未结束的事务中的记录不会显示。'));
 
 const cliArgs = shown => {
   const query = search(shown);
