@@ -11,6 +11,7 @@ import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.DisplayMessage.Content;
 import io.argosy.admin.query.FindMessages;
+import io.argosy.admin.query.KafkaFields;
 import io.argosy.admin.query.MessageFinder;
 import io.argosy.admin.query.MessageFinder.Result;
 import io.argosy.admin.query.MessageTraceFormat;
@@ -275,7 +276,10 @@ public final class MessageCommand extends ParentCommand {
             String where = request.getTopic().isEmpty() ? "any topic that you may read" : request.getTopic();
             String which = where + (fromTime.isEmpty() && toTime.isEmpty() ? "" : " in that time range");
             if (!request.getKey().isEmpty()) {
-                return "no message of " + which + " has this key; the key must match exactly";
+                return "no message of " + which + " has this key; "
+                        + KafkaFields.hintForPastedLabel(request.getKey())
+                                .filter(hint -> !request.hasBinaryKey())
+                                .orElse("the key must match exactly");
             }
             if (!request.getSql().isEmpty()) {
                 return "no message of " + which

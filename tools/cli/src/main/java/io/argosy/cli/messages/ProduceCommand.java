@@ -273,6 +273,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     @Override
     public Integer call() throws IOException {
         connection.namespace(namespace);
+        keys.forEach(
+                key -> KafkaFields.hintForPastedLabel(key).ifPresent(hint -> connection.printNote("argosy: " + hint)));
         if (keyBase64 != null) {
             useBase64Key(keyBase64);
         }

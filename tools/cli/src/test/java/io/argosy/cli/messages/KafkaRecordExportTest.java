@@ -165,18 +165,20 @@ final class KafkaRecordExportTest extends ClusterPerClass {
             assertThat(found).map(item -> item.get("topic").asText()).startsWith("table", "changes");
             assertThat(found.get(0).get("keyBase64").asText()).isEqualTo(key);
         }
-        runOk("produce table --tombstone --key-base64 AAE=");
+        runOk("produce table --tombstone --key-base64 base64:AAE=");
         runOk("tail table -n 1 --no-follow").assertOutContains("base64:AAE=  (tombstone of key base64:AAE=)");
         assertThat(runOk("tail table -n 1 --no-follow --format [%v]").lines()).containsExactly("[]");
         runOk("consume table --until-end").assertOutContains("(tombstone of key base64:AAE=)");
         assertThat(read("table").values()).anyMatch(rows -> rows.contains(row("\0\1", null)));
+        run("message query table --key base64:AAE=").assertErrContains("--key-base64");
+        runOk("produce table --tombstone --key base64:AAE=").assertErrContains("--key-base64");
         run("produce table -m v --key-base64 ?").assertFailed(CliExitCodes.USAGE, "not valid Base64");
     }
 
     @Test
     void tombstoneInAMessageGroupIsShownWithTheKeyThatItDeletes() throws Exception {
         runOk("topic create steps --queues 1 --type fifo");
-        runOk("produce deletions --tombstone --key-base64 AAE=");
+        runOk("produce deletions --tombstone --key-base64 base64:AAE=");
 
         copy("deletions", "steps --message-group all");
 

@@ -28,6 +28,8 @@ public record KafkaFields(Optional<ByteString> key, List<Header> headers, boolea
 
     public static final String INCOMPLETE_REASON = "the Kafka key and headers exceed 1 MiB or 10,000 headers";
 
+    private static final String LABEL_PREFIX = "base64:";
+
     static final OutputFields<KafkaFields> FIELDS = new OutputFields<KafkaFields>()
             .json("keyBase64", fields -> fields.key.map(KafkaFields::base64))
             .json(
@@ -87,17 +89,28 @@ public record KafkaFields(Optional<ByteString> key, List<Header> headers, boolea
     }
 
     static String label(ByteString bytes) {
-        return "base64:" + base64(bytes);
+        return LABEL_PREFIX + base64(bytes);
+    }
+
+    /** Returns a hint if a text key looks like the displayed form of a binary key. */
+    public static Optional<String> hintForPastedLabel(String key) {
+        return Optional.of("--key is taken as text; pass a binary key with --key-base64")
+                .filter(hint -> key.startsWith(LABEL_PREFIX));
     }
 
     private static String base64(ByteString bytes) {
         return Base64.getEncoder().encodeToString(bytes.toByteArray());
     }
 
-    /** @param source the option or field, for the error message */
+    /**
+     * Also accepts the displayed form, with its prefix.
+     *
+     * @param source the option or field, for the error message
+     */
     public static ByteString decodeBase64(String base64, String source) {
         try {
-            return UnsafeByteOperations.unsafeWrap(Base64.getDecoder().decode(base64));
+            return UnsafeByteOperations.unsafeWrap(
+                    Base64.getDecoder().decode(base64.replaceFirst("^" + LABEL_PREFIX, "")));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(source + " is not valid Base64");
         }
