@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
 
-/** What one topic must contain: a plain list of all sent messages, the start offsets, and the committed offsets. */
+/** The expected content of one topic: a plain list of all sent messages, the start offsets, and the committed offsets. */
 final class TopicModel {
 
     static final List<Integer> QUEUES = List.of(0, 1);
