@@ -127,8 +127,8 @@ assemble() {
   cp LICENSE README.md README_zh.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md RELEASING.md SECURITY.md "$1/"
   cp -r docs "$1/"
   # Packages have no source code, so a link to it becomes plain text.
-  find "$1/docs" -name '*.md' -exec sed -i -E \
-    's#\[([^]]*)\]\((\.\./)+(([a-z-]+/){1,2}src|benchmarks)/[^)]*\)#\1#g; s#packaging/monitoring/#monitoring/#g' {} +
+  find "$1/docs" "$1/CONTRIBUTING.md" -name '*.md' -exec sed -i -E \
+    's#\[([^]]*)\]\((\.\./)*(([a-z-]+/){1,2}src|benchmarks)/[^)]*\)#\1#g; s#packaging/monitoring/#monitoring/#g' {} +
   cp packaging/monitoring/alerts.yaml "$1/monitoring/"
   mkdir -p "$1/examples/src"
   cp examples/README.md "$1/examples/"

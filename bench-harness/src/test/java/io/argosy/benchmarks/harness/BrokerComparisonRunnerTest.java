@@ -125,7 +125,7 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void warmUpEndsAfterTenMinutesAndItsRowIsMarked() throws Exception {
+    void warmUpEndsAfterTenMinutesAndItsRowIsOmitted() throws Exception {
         kafka.cpuFactorPerRequest = 0.99;
 
         ComparisonResults results = run(Part.CONSUME);
@@ -135,11 +135,11 @@ class BrokerComparisonRunnerTest {
                 .containsExactly(600.0);
         var tables = new PublishedTables(results, DocumentationLanguage.ENGLISH);
         for (String table : List.of(tables.formatBenchmarkTable(), tables.formatReadmeTable())) {
-            assertThat(table.lines().filter(line -> line.contains("; warm-up incomplete")))
-                    .singleElement()
-                    .asString()
-                    .contains("| Kafka |");
+            assertThat(table.lines())
+                    .noneMatch(line -> line.contains("Send, consume and acknowledge") && line.contains("| Kafka |"));
         }
+        assertThat(tables.formatBenchmarkTable())
+                .contains("incomplete warm-up", "- Send, consume and acknowledge, 1 KiB (Kafka)");
     }
 
     @Test
