@@ -108,7 +108,7 @@ final class LogWriteQuotaTest {
 
     /**
      * A request may write something once, such as a pin or the audit event of a denial, and the broker writes entries of its own.
-     * Each request is therefore repeated until one repetition passes. Only the long run checks the waits, which are slow.
+     * Each request is therefore retried until one attempt passes. Only the long run checks the waits, which are slow.
      */
     @Test
     void everyRepeatableWriteNeedsAPermissionIsChargedAndWaitsForTheQuota() throws Exception {

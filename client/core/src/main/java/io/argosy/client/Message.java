@@ -62,6 +62,9 @@ public final class Message {
 
     /** Kafka consumers see the properties as headers, whose order can matter. */
     private static Map<String, String> orderedCopyOf(Map<String, String> properties) {
+        if (properties.size() <= 1) {
+            return Map.copyOf(properties);
+        }
         Map<String, String> copy = new LinkedHashMap<>();
         properties.forEach((name, value) -> copy.put(Objects.requireNonNull(name), Objects.requireNonNull(value)));
         return Collections.unmodifiableMap(copy);

@@ -31,7 +31,6 @@ public record GroupGeneration(
         JOINING(1),
         ASSIGNING(2);
 
-        /** The index is the stored code. */
         private final int code;
 
         Phase(int code) {

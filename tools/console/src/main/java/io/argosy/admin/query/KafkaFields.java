@@ -109,8 +109,8 @@ public record KafkaFields(Optional<ByteString> key, List<Header> headers, boolea
      */
     public static ByteString decodeBase64(String base64, String source) {
         try {
-            return UnsafeByteOperations.unsafeWrap(
-                    Base64.getDecoder().decode(base64.replaceFirst("^" + LABEL_PREFIX, "")));
+            return UnsafeByteOperations.unsafeWrap(Base64.getDecoder()
+                    .decode(base64.substring(base64.startsWith(LABEL_PREFIX) ? LABEL_PREFIX.length() : 0)));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(source + " is not valid Base64");
         }
