@@ -3,6 +3,7 @@ package io.argosy.broker.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.mutants.SourceChange;
 import io.argosy.wire.testing.LongRun;
 import java.lang.annotation.Annotation;
@@ -229,7 +230,7 @@ class AttemptMutantsTest {
                 .isFalse();
     }
 
-    /** @param directory for a test that takes one */
+    /** Passes the directory, or the current feature level, to a test that takes one. */
     private static boolean testPasses(ClassLoader classes, String testClass, String method, Path directory)
             throws Exception {
         Class<?> type = classes.loadClass(testClass);
@@ -249,7 +250,11 @@ class AttemptMutantsTest {
                     .findFirst()
                     .orElseThrow();
             run.setAccessible(true);
-            run.invoke(test, run.getParameterCount() == 0 ? new Object[0] : new Object[] {directory});
+            run.invoke(
+                    test,
+                    Stream.of(run.getParameterTypes())
+                            .map(parameter -> parameter == int.class ? (Object) Feature.LEVEL_SUPPORTED : directory)
+                            .toArray());
             return true;
         } catch (InvocationTargetException failed) {
             if (failed.getCause() instanceof AssertionError) {
