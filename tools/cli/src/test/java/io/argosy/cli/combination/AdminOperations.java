@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 
 /**
@@ -76,6 +77,15 @@ final class AdminOperations {
         });
         setCompaction(scenario, NEVER_MILLIS, NEVER_MILLIS);
         runRetentionUntil(scenario, () -> true);
+        // A follower serves pull consumers the replaced values until it has applied the pass.
+        long passIndex = stateOf(scenario.leader()).history().manifest().lastCommandIndex();
+        await().until(() -> IntStream.rangeClosed(1, 3)
+                .allMatch(replica -> scenario.site
+                                .broker(Site.firstGroupReplica(replica))
+                                .node()
+                                .status()
+                                .appliedIndex()
+                        >= passIndex));
         return removesTombstones ? "and remove tombstones" : "";
     }
 
