@@ -10,6 +10,7 @@ import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.HistoryFile;
@@ -128,7 +129,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     }
                     return steps.awaitOutcome((Consumer<Outcome<Object>> listener) -> new TopicTruncator(
                                     dependencies.proposer(), dependencies.clock())
-                            .deleteBefore(offsets, /* isTruncation= */ false, listener));
+                            .deleteBefore(offsets, DeleteBefore.Cause.RETENTION, listener));
                 })
                 .thenApply(done -> {
                     // A busy topic at its size limit always has more to delete, so only an unfinished cut continues.

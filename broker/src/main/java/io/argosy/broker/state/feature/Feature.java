@@ -210,7 +210,15 @@ public enum Feature {
     HISTORY_FILES(21, "retention per topic, truncation, compaction and history files"),
 
     /** Every deletion or commit of a consumer group's offset discards the offsets that open transactions have staged for it. */
-    STAGED_OFFSET_DELETION(22, "deleted offsets stay deleted when a Kafka transaction commits");
+    STAGED_OFFSET_DELETION(22, "deleted offsets stay deleted when a Kafka transaction commits"),
+    /** A history file stores the records that compaction leaves of a batch in one row. */
+    SPARSE_BATCHES(22, "compacted batches stay compressed"),
+    /** The state records which offsets were deleted for lack of space, and when unread messages were deleted. */
+    SPACE_CUTS(22, "Kafka consumers continue after a deletion for lack of space"),
+    /** A topic can have a lower size limit for messages than the broker. */
+    TOPIC_MESSAGE_SIZE(22, "max.message.bytes of topics"),
+    /** The storage limit is replicated, and a hand-over does not suspend expiry. */
+    STORAGE_LIMIT(22, "one storage limit for all replicas");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -3,15 +3,14 @@ package io.argosy.broker.state.history;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.CommandCodec;
+import io.argosy.broker.state.command.EnumCodes;
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
  * The command that raises the start offsets of queues, at most to their end offsets. It never lowers one.
- *
- * @param isTruncation whether a user asked for it, so that the messages do not count as deleted unread
  */
-public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, boolean isTruncation) implements Command {
+public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Cause cause) implements Command {
 
     /** Bounds the time that applying a command takes. */
     public static final int OFFSETS_MAX = 16_384;
@@ -19,9 +18,25 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, bool
     /** The offset of the first message that a queue keeps. */
     public record StartOffset(int topicId, int queueId, long offset) {}
 
+    /** Why the messages are deleted. The codes are stored. */
+    public enum Cause {
+        /** The topic's retention period or size limit. Below feature level 22, also a lack of space. */
+        RETENTION(0),
+        /** A user's request, so that the messages do not count as deleted unread. */
+        TRUNCATION(1),
+        /** The storage limit of the broker group or of a namespace. */
+        SPACE(2);
+
+        private final byte code;
+
+        Cause(int code) {
+            this.code = (byte) code;
+        }
+    }
+
     /** Creates a deletion by retention. */
     public DeleteBefore(long timestampMillis, List<StartOffset> offsets) {
-        this(timestampMillis, offsets, false);
+        this(timestampMillis, offsets, Cause.RETENTION);
     }
 
     @Override
@@ -31,10 +46,10 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, bool
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (isTruncation ? 1 : 0))
+        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (cause == Cause.RETENTION ? 0 : 1))
                 .putInt(offsets.size());
         offsets.forEach(start -> out.putInt(start.topicId).putInt(start.queueId).putLong(start.offset));
-        return (isTruncation ? out.put((byte) 1) : out).flip();
+        return (cause == Cause.RETENTION ? out : out.put(cause.code)).flip();
     }
 
     public static DeleteBefore decode(ByteBuffer payload) {
@@ -44,6 +59,8 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, bool
                 (millis, in) -> new DeleteBefore(
                         millis,
                         CommandCodec.getList(in, () -> new StartOffset(in.getInt(), in.getInt(), in.getLong())),
-                        in.hasRemaining() && in.get() == 1));
+                        in.hasRemaining()
+                                ? EnumCodes.find(Cause.values(), each -> each.code, in.get(), "cause of a deletion")
+                                : Cause.RETENTION));
     }
 }

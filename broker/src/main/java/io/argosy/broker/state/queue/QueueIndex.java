@@ -681,7 +681,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             nextOffsetOf(start.topicId(), start.queueId()).ifPresent(end -> {
                 long offset = Math.min(start.offset(), end);
                 startOffsets.raise(start.topicId(), start.queueId(), offset);
-                if (command.isTruncation()) {
+                if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
                     truncated
                             .computeIfAbsent(start.topicId(), id -> new TreeMap<>())
                             .put(start.queueId(), offset);
