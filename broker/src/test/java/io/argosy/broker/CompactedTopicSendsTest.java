@@ -25,6 +25,7 @@ import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.RedriveResponse;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.WhenFull;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingSocket;
@@ -36,9 +37,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -262,6 +265,40 @@ final class CompactedTopicSendsTest {
                         .containsExactlyInAnyOrderElementsOf(deleted);
             }
         }
+    }
+
+    @Test
+    void fullTopicAcceptsTheTombstonesOfAllClients() throws Exception {
+        String topic = "full";
+        create(BrokerFixtures.compactedTopicRequest(topic, 1)
+                .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
+                .setReserveBytes(1 << 20));
+        // This value fills the reserve, and no tombstone deletes it.
+        byte[] large = new byte[2 << 20];
+        new Random(1).nextBytes(large);
+        producer.send(Message.builder(topic, large).keys("large").build());
+        await().until(() -> sendRemoting(topic, 0, "v", Map.of("KEYS", "k")).code() != 0);
+        producer.send(Message.tombstone(topic, "batch").build());
+        producer.atomicSend()
+                .add(Message.tombstone(topic, "atomic").build())
+                .add(Message.of("beside-full", VALUE))
+                .send();
+        producer.sendInTransaction(Message.tombstone(topic, "half").build()).commit();
+        assertThat(sendRemoting(topic, 0, "", Map.of("KEYS", "remoting", "kafka.null", "true"))
+                        .code())
+                .isZero();
+        try (var grpc = grpcProducer()) {
+            grpc.send(new GrpcTombstone(topic, "grpc"));
+        }
+        Map<String, Object> config = new HashMap<>(kafkaConfig());
+        config.put("transactional.id", "deleter");
+        try (var transactional = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            transactional.initTransactions();
+            transactional.beginTransaction();
+            transactional.send(new ProducerRecord<>(topic, "kafka", null)).get();
+            transactional.commitTransaction();
+        }
+        assertThat(sendRemoting(topic, 0, "v", Map.of("KEYS", "k")).remark()).contains("rejects new messages");
     }
 
     /** The builder of RocketMQ's gRPC client rejects an empty body, but its producer accepts any implementation. */

@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DeletedRecords;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -28,6 +30,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -110,6 +113,26 @@ final class KafkaDeleteRecordsTest {
         assertThat(auditEvents(cluster.admin(1), NoteKind.NOTE_KIND_CHANGE))
                 .filteredOn("(anonymous) truncate topic topic:rising"::equals)
                 .hasSize(2);
+    }
+
+    @Test
+    void deletionNeedsDeleteInTheCleanupPolicy() throws Exception {
+        TopicPartition partition = topicWithTenRecords("table");
+        setCleanupPolicy("table", "compact");
+        for (long offset : new long[] {-1, 0, 4, 11}) {
+            assertRejected(delete(kafka, partition, offset), Errors.POLICY_VIOLATION, "");
+        }
+        assertThat(offset(partition, OffsetSpec.earliest())).isZero();
+        setCleanupPolicy("table", "compact,delete");
+        assertThat(lowWatermarkAfter(partition, 4)).isEqualTo(4);
+    }
+
+    private void setCleanupPolicy(String topic, String policy) throws Exception {
+        var change = new AlterConfigOp(new ConfigEntry("cleanup.policy", policy), AlterConfigOp.OpType.SET);
+        kafka.admin()
+                .incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change)))
+                .all()
+                .get();
     }
 
     @Test

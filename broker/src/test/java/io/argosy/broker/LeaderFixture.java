@@ -30,7 +30,9 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.SendHandler;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TrimLog;
@@ -68,6 +70,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -265,6 +268,31 @@ public final class LeaderFixture {
         };
     }
 
+    /** Makes the topic compacted and full, with space in its margin for tombstones. */
+    public void fillCompactedTopic(String name) {
+        commit(new ConfigureTopic(
+                nowMillis.get(),
+                name,
+                TestSettings.topic(Optional.empty(), Optional.empty(), OptionalInt.empty())
+                        .withCompaction(BrokerFixtures.cleanupPolicy(CleanupPolicy.COMPACT))));
+        gate = new WriteGate() {
+            @Override
+            public Optional<String> rejectionReason() {
+                return Optional.empty();
+            }
+
+            @Override
+            public Optional<String> rejectionReason(TopicView topic) {
+                return Optional.of("full").filter(any -> topic.name().equals(name));
+            }
+
+            @Override
+            public Optional<String> tombstoneRejectionReason(TopicView topic) {
+                return Optional.empty();
+            }
+        };
+    }
+
     /** The one that is set when a message comes. */
     private WriteGate gate() {
         return new WriteGate() {
@@ -276,6 +304,11 @@ public final class LeaderFixture {
             @Override
             public Optional<String> rejectionReason(TopicView topic) {
                 return gate.rejectionReason(topic);
+            }
+
+            @Override
+            public Optional<String> tombstoneRejectionReason(TopicView topic) {
+                return gate.tombstoneRejectionReason(topic);
             }
 
             @Override

@@ -3,6 +3,7 @@ package io.argosy.broker.api;
 import io.argosy.broker.state.records.RecordBatchOutcome;
 import io.argosy.broker.state.transaction.TransactionOutcome;
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 
 /**
  * Publishes Kafka record batches ({@link io.argosy.broker.state.records.RecordBatch}), which are stored without being
@@ -32,8 +33,15 @@ public interface RecordBatchPublisher {
      * whose completion is cancelled by then is rejected. Not thread-safe.
      */
     interface Writer {
-        /** Returns whether the topic rejects all batches for a temporary reason, such as a full log. */
-        boolean isBlocked(String topic);
+        /**
+         * Returns whether the topic rejects a batch for a temporary reason, such as a full log.
+         *
+         * @param hasOnlyTombstones called only if the topic is compacted and full
+         */
+        boolean isBlocked(String topic, BooleanSupplier hasOnlyTombstones);
+
+        /** Returns whether the batch is valid and all its values are null. Decompresses the batch. */
+        boolean hasOnlyTombstones(ByteBuffer batch);
 
         /**
          * Publishes one batch. A small batch may be buffered until {@link #flush}, so that it can share a log entry.

@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /**
  * Performs atomic sends on the leader. An atomic send publishes messages and acknowledges consumed messages in one log
@@ -150,7 +151,10 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             String name = names.next();
             boolean hasPriorities =
                     messages.stream().anyMatch(message -> message.hasPriority() && message.topicName.equals(name));
-            resolver.resolve(context, name, hasPriorities ? TopicType.PRIORITY : TopicType.NORMAL, found -> {
+            TopicType type = hasPriorities ? TopicType.PRIORITY : TopicType.NORMAL;
+            BooleanSupplier hasOnlyTombstones = () ->
+                    messages.stream().allMatch(message -> !message.topicName.equals(name) || message.isTombstone());
+            resolver.resolve(context, name, type, hasOnlyTombstones, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     topics.put(name, topic.result());
                     resolveNextTopic(names);

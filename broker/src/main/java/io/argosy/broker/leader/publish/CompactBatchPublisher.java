@@ -84,7 +84,7 @@ public record CompactBatchPublisher(
         CompactBatch batch = CompactBatch.of(payload);
         TopicType type =
                 MessageValidator.topicTypeFor(batch.hasMessageGroups(), SystemPropertyReader.hasPriorities(batch));
-        topics.resolve(caller, topic, type, found -> {
+        topics.resolve(caller, topic, type, () -> hasOnlyTombstones(batch), found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
                 // Reject a batch without the message groups or priorities that its topic needs. Whether they map to the
                 // batch's queue is checked later, when its log entry is applied.
@@ -314,6 +314,12 @@ public record CompactBatchPublisher(
 
     private static Optional<BrokerError> emptyBodyError() {
         return error(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
+    }
+
+    /** In a valid batch, only a tombstone has an empty body. */
+    private static boolean hasOnlyTombstones(CompactBatch batch) {
+        return CompactBatch.check(batch.bytes()) instanceof CompactBatch.CheckResult.Valid valid
+                && valid.longestBodyBytes() == 0;
     }
 
     /** The batch must be valid. */

@@ -118,6 +118,11 @@ final class IncomingMessage {
         return scan;
     }
 
+    boolean isTombstone() {
+        ProtoMessageValidator scan = scanAgain();
+        return scan.bodyLength() == 0 && MessageValidator.hasTombstoneMark(scan);
+    }
+
     boolean isRejected() {
         return error.isPresent();
     }

@@ -176,7 +176,7 @@ public final class MessagePublisher implements Publisher {
 
         private void publish() {
             outstandingCount.set(1);
-            topics.resolve(context, topicName, typeOfNewTopic(), found -> {
+            topics.resolve(context, topicName, typeOfNewTopic(), this::hasOnlyTombstones, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     publishTo(topic.result());
                 } else {
@@ -184,6 +184,10 @@ public final class MessagePublisher implements Publisher {
                     close();
                 }
             });
+        }
+
+        private boolean hasOnlyTombstones() {
+            return messages.stream().allMatch(message -> message.isRejected() || message.isTombstone());
         }
 
         /** Returns the type for an auto-created topic, which must accept the messages. */

@@ -28,7 +28,7 @@ public record ProducerTopicCreator(PublishTopicResolver topics) implements Topic
         if (!ResourceNames.creatableBySend(name)) {
             throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, "only the broker creates retry and dead-letter topics");
         }
-        topics.resolve(context, name, TopicType.NORMAL, queueCount, outcome -> {
+        topics.resolve(context, name, TopicType.NORMAL, queueCount, () -> false, outcome -> {
             if (!(outcome instanceof Outcome.Done<TopicView> found)) {
                 outcome.failRequest(completion);
             } else if (found.result().queueCount() != queueCount) {

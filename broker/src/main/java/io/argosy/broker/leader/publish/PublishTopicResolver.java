@@ -98,19 +98,19 @@ public final class PublishTopicResolver {
 
     /** Returns the topic if it exists and currently accepts messages from the caller; otherwise empty. */
     Optional<TopicView> writableTopic(Caller caller, String name) {
-        return resolveExisting(caller, name) instanceof Outcome.Done<TopicView> found
+        return resolveExisting(caller, name).then(this::checkWritable) instanceof Outcome.Done<TopicView> found
                 ? Optional.of(found.result())
                 : Optional.empty();
     }
 
-    /** Like {@link #resolve}, but creates no topic. */
+    /** Like {@link #resolve}, but creates no topic, and does not check whether this particular topic is full. */
     Outcome<TopicView> resolveExisting(Caller caller, String name) {
         lookups.increment();
         Optional<String> closed = gate.rejectionReason();
         try {
             return closed.isPresent()
                     ? new Outcome.Busy<>(closed.get())
-                    : checkWritable(topicAccess.requireAuthorizedTopic(caller, Use.WRITE, name));
+                    : new Outcome.Done<>(topicAccess.requireAuthorizedTopic(caller, Use.WRITE, name));
         } catch (BrokerError rejection) {
             return new Outcome.Rejected<>(rejection);
         }
@@ -123,13 +123,28 @@ public final class PublishTopicResolver {
      * @param type the type of the topic if it is auto-created
      */
     public void resolve(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
+        resolve(caller, name, type, () -> false, listener);
+    }
+
+    /** @param hasOnlyTombstones called only if the topic is compacted and full */
+    void resolve(
+            Caller caller,
+            String name,
+            TopicType type,
+            BooleanSupplier hasOnlyTombstones,
+            Consumer<Outcome<TopicView>> listener) {
         int queuesMax = type == TopicType.PRIORITY ? TopicLimits.PRIORITY_LEVELS_MAX : Integer.MAX_VALUE;
-        resolve(caller, name, type, Math.min(autoCreate.queueCount(), queuesMax), listener);
+        resolve(caller, name, type, Math.min(autoCreate.queueCount(), queuesMax), hasOnlyTombstones, listener);
     }
 
     /** @param queueCount the number of queues if the topic is auto-created */
     public void resolve(
-            Caller caller, String name, TopicType type, int queueCount, Consumer<Outcome<TopicView>> listener) {
+            Caller caller,
+            String name,
+            TopicType type,
+            int queueCount,
+            BooleanSupplier hasOnlyTombstones,
+            Consumer<Outcome<TopicView>> listener) {
         lookups.increment();
         Optional<String> closed = gate.rejectionReason();
         if (closed.isPresent()) {
@@ -144,7 +159,7 @@ public final class PublishTopicResolver {
             return;
         }
         if (topic.isPresent()) {
-            listener.accept(checkWritable(topic.get()));
+            listener.accept(checkWritable(topic.get(), hasOnlyTombstones));
         } else if (ResourceNames.isRetryTopic(name)) {
             // Retry topics are local to each broker group, and take the delayed copies that other types reject.
             create(caller, name, 1, TopicType.NORMAL, listener);
@@ -163,8 +178,15 @@ public final class PublishTopicResolver {
     }
 
     /** Returns the topic if it currently accepts messages, and otherwise a retriable failure. */
-    private Outcome<TopicView> checkWritable(TopicView topic) {
+    Outcome<TopicView> checkWritable(TopicView topic) {
+        return checkWritable(topic, () -> false);
+    }
+
+    Outcome<TopicView> checkWritable(TopicView topic, BooleanSupplier hasOnlyTombstones) {
         Optional<String> full = gate.rejectionReason(topic);
+        if (full.isPresent() && topic.isCompacted() && hasOnlyTombstones.getAsBoolean()) {
+            full = gate.tombstoneRejectionReason(topic);
+        }
         return full.isPresent() ? new Outcome.Busy<>(full.get()) : new Outcome.Done<>(topic);
     }
 

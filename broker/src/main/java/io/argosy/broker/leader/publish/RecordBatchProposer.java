@@ -31,7 +31,9 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +79,10 @@ public record RecordBatchProposer(
         private String topicName = "";
         private Optional<Outcome<TopicView>> topic = Optional.empty();
 
+        // The gate is asked once, so that isBlocked and publish agree.
+        private @Nullable Outcome<TopicView> forValues;
+        private @Nullable Outcome<TopicView> forTombstones;
+
         private final List<PublishRecords> parts = new ArrayList<>();
         private final List<Waiter> waiters = new ArrayList<>();
         private long bufferedBytes;
@@ -89,18 +95,40 @@ public record RecordBatchProposer(
             this.validator = new RecordBatchValidator(REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis);
         }
 
-        private Outcome<TopicView> select(String name) {
+        private Outcome<TopicView> select(String name, BooleanSupplier hasOnlyTombstones) {
             if (topic.isEmpty() || !topicName.equals(name)) {
                 flush();
                 topicName = name;
                 topic = Optional.of(resolve(caller, name));
+                forValues = topic.get().then(topics::checkWritable);
+                forTombstones = null;
             }
-            return topic.get();
+            Outcome<TopicView> selected = Objects.requireNonNull(forValues);
+            if (!selected.isDone()
+                    && topic.get() instanceof Outcome.Done<TopicView> full
+                    && full.result().isCompacted()
+                    && hasOnlyTombstones.getAsBoolean()) {
+                if (forTombstones == null) {
+                    forTombstones = topics.checkWritable(full.result(), () -> true);
+                }
+                return forTombstones;
+            }
+            return selected;
         }
 
         @Override
-        public boolean isBlocked(String name) {
-            return select(name)
+        public boolean hasOnlyTombstones(ByteBuffer batch) {
+            try {
+                validator.validate(batch);
+                return !validator.lastBatchHasValues();
+            } catch (InvalidBatchException e) {
+                return false; // The error is reported once the topic accepts messages.
+            }
+        }
+
+        @Override
+        public boolean isBlocked(String name, BooleanSupplier hasOnlyTombstones) {
+            return select(name, hasOnlyTombstones)
                     .error()
                     .filter(error -> error.retriableIfTemporary().code() == ErrorCode.TOO_MANY_REQUESTS)
                     .isPresent();
@@ -109,7 +137,7 @@ public record RecordBatchProposer(
         @Override
         public void publish(
                 QueueName queue, ByteBuffer batch, boolean restartsSequence, Completion<Result> completion) {
-            Outcome<TopicView> selected = select(queue.topic());
+            Outcome<TopicView> selected = select(queue.topic(), () -> hasOnlyTombstones(batch));
             if (!(selected instanceof Outcome.Done<TopicView> found)) {
                 selected.failRequest(completion);
             } else if (found.result().hasQueue(queue.queueId())) {

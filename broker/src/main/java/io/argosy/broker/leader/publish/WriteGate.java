@@ -20,6 +20,11 @@ public interface WriteGate {
         return Optional.empty();
     }
 
+    /** Like {@link #rejectionReason(TopicView)}, for a send to a compacted topic that consists only of tombstones. */
+    default Optional<String> tombstoneRejectionReason(TopicView topic) {
+        return rejectionReason(topic);
+    }
+
     /** Runs the response to a stored send: at once, or later on another thread if producers must slow down. */
     default void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
         response.run();

@@ -57,6 +57,7 @@ public final class TopicSpaceGate implements WriteGate {
     private final TopicBacklogs backlogs;
     private final LogSpaceGate logSpace;
     private final SendThrottle throttle;
+    private final TombstoneMargins margins;
     private final BooleanSupplier leading;
 
     /** By topic ID. If two threads measure at once, either result is a valid basis for the next estimate. */
@@ -91,6 +92,7 @@ public final class TopicSpaceGate implements WriteGate {
         this.backlogs = backlogs;
         this.logSpace = logSpace;
         this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, timers);
+        this.margins = new TombstoneMargins(queues);
         this.leading = leading;
         queues.addAppendListener((topicId, queueId, stableOffset) -> topics.topic(topicId)
                 .map(backlogs::withCurrentProtection)
@@ -107,6 +109,23 @@ public final class TopicSpaceGate implements WriteGate {
     public Optional<String> rejectionReason(TopicView topic) {
         Optional<WriteBlockedTopic> full = writeBlockOf(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);
+    }
+
+    @Override
+    public Optional<String> tombstoneRejectionReason(TopicView topic) {
+        return writeBlockOf(topic)
+                .filter(full -> !hasTombstoneMargin(topic.topicId()))
+                .map(WriteBlockedTopic::tombstoneReason);
+    }
+
+    private boolean hasTombstoneMargin(int topicId) {
+        Measurement last = measurements.get(topicId);
+        return last == null
+                || margins.admits(
+                        topicId,
+                        last.backlog.retainedBytes() + Math.max(0, queues.appendedBytes(topicId) - last.appendedBytes),
+                        limits.get().limitBytes(),
+                        measurements.size());
     }
 
     public SendThrottle throttle() {
@@ -194,6 +213,8 @@ public final class TopicSpaceGate implements WriteGate {
                 limits.get(),
                 measurements.isEmpty() ? List.of() : topics.topicsWithReserve(),
                 measurements.values().stream().map(Measurement::backlog).toList());
+        margins.retainTopics(
+                topicId -> topics.topic(topicId).flatMap(this::writeBlockOf).isPresent());
     }
 
     private boolean mayBeFull(TopicView topic) {
@@ -235,6 +256,7 @@ public final class TopicSpaceGate implements WriteGate {
     private void measureBacklog(TopicView topic) {
         long appendedBytes = queues.appendedBytes(topic.topicId());
         measurements.put(topic.topicId(), new Measurement(backlogs.backlogOf(topic), appendedBytes));
+        margins.restartIfCompacted(topic);
     }
 
     private void estimateBacklog(TopicView topic) {

@@ -26,6 +26,13 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
         BLOCKS_TRIM
     }
 
+    /** Returns the error text for tombstones that exceed the {@linkplain TombstoneMargins margin}. */
+    String tombstoneReason() {
+        return "topic " + topic.name()
+                + " is full, and so is its margin for tombstones; retry after the next compaction."
+                + " If that frees too little, end open transactions, or lower the topic's --min-compaction-lag or --delete-retention";
+    }
+
     /** Returns the error text for producers and the broker log. It names nothing of another namespace. */
     String reason() {
         String rejects = "topic " + topic.name() + " rejects new messages: ";
@@ -33,9 +40,9 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
         String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
         if (topic.isCompacted() && cause != Cause.RESERVE) {
             return rejects + "it is compacted, and its messages fill its share of " + ByteSizes.format(limitBytes)
-                    + "; let compaction remove more with a lower --min-dirty-ratio or --min-compaction-lag, delete old"
-                    + " messages with " + ShellQuoting.inSentence("argosy topic truncate " + quoted)
-                    + ", or ask an operator to raise " + more;
+                    + "; delete keys by sending only tombstones, "
+                    + (topic.compaction().minLag().isZero() ? "" : "lower its --min-compaction-lag, ")
+                    + "or ask an operator to raise " + more;
         }
         if (topic.retainsForever() && cause != Cause.RESERVE) {
             return rejects + "it keeps its messages forever, and they fill its share of " + ByteSizes.format(limitBytes)

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.argosy.broker.protocol.kafka.DeleteRecords.ResponsePartition;
 import io.argosy.broker.protocol.kafka.DeleteRecords.ResponseTopic;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.QueueInfo;
 import io.argosy.proto.v1.TruncateTopicRequest;
@@ -62,6 +63,13 @@ record DeleteRecordsHandler(AdminExchange exchange) {
             if (partition < 0 || partition >= topic.getQueuesCount()) {
                 before.add(
                         rejected(partition, KafkaError.UNKNOWN_TOPIC_OR_PARTITION, "the topic has no such partition"));
+                return;
+            }
+            if (topic.getTopic().getCompaction().getCleanupPolicy() == CleanupPolicy.CLEANUP_POLICY_COMPACT) {
+                before.add(rejected(
+                        partition,
+                        KafkaError.POLICY_VIOLATION,
+                        "the topic's cleanup.policy lacks delete; delete keys by sending tombstones"));
                 return;
             }
             QueueInfo queue = topic.getQueues(partition);

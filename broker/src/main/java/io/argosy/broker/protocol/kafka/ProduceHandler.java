@@ -254,7 +254,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 if (partition
                         .pinError
                         .map(error -> errorOf(error) == KafkaError.NOT_ENOUGH_REPLICAS)
-                        .orElseGet(() -> writer.isBlocked(topic))) {
+                        .orElseGet(() -> writer.isBlocked(topic, () -> partition.hasOnlyTombstones(writer)))) {
                     if (mayAwaitBlockedTopic()) {
                         return false;
                     }
@@ -383,6 +383,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             private Optional<BrokerError> pinError = Optional.empty();
             private KafkaError error = KafkaError.NONE;
             private @Nullable String errorText;
+            private @Nullable Boolean hasOnlyTombstones;
             private volatile long baseOffset = -1;
             private volatile long minOffset = -1;
 
@@ -393,6 +394,14 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         RecordBatch.isComplete(bytes) ? RecordBatch.of(bytes).copyOfHeader() : null;
                 this.restartsSequence =
                         header != null && header.isIdempotent() && gaps.onArrival(sender(), queue, header);
+            }
+
+            /** Decompresses the batch only once, however long it waits. */
+            boolean hasOnlyTombstones(RecordBatchPublisher.Writer writer) {
+                if (hasOnlyTombstones == null) {
+                    hasOnlyTombstones = writer.hasOnlyTombstones(bytes);
+                }
+                return hasOnlyTombstones;
             }
 
             boolean isIdempotent() {

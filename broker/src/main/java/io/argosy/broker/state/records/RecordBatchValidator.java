@@ -26,6 +26,7 @@ public final class RecordBatchValidator {
     private final DecompressionBuffer buffer = new DecompressionBuffer();
     private long decompressedBytes;
     private boolean lastBatchHasKeys;
+    private boolean lastBatchHasValues;
 
     public RecordBatchValidator(int batchBytesMax, int valueBytesMax, long nowMillis) {
         this.batchBytesMax = batchBytesMax;
@@ -41,6 +42,11 @@ public final class RecordBatchValidator {
     /** Returns whether any record has a key in the batch that {@link #validate} has just returned. */
     public boolean lastBatchHasKeys() {
         return lastBatchHasKeys;
+    }
+
+    /** Like {@link #lastBatchHasKeys}, for values that are not null. */
+    public boolean lastBatchHasValues() {
+        return lastBatchHasValues;
     }
 
     /** Validates a batch whose records need no key. */
@@ -59,10 +65,12 @@ public final class RecordBatchValidator {
         RecordBatch batch = validateHeader(bytes.slice());
         long maxTimestampMillis = -1;
         lastBatchHasKeys = false;
+        lastBatchHasValues = false;
         for (RecordCursor cursor = decompress(batch); cursor.next(); ) {
             requireAtMost(valueBytesMax, cursor.valueBytes(), "bytes in a value");
             maxTimestampMillis = Math.max(maxTimestampMillis, cursor.timestampMillis());
             lastBatchHasKeys = lastBatchHasKeys || cursor.key() != null;
+            lastBatchHasValues |= cursor.valueBytes() >= 0;
             if (compacted && cursor.key() == null) {
                 throw new InvalidBatchException(
                         Problem.MISSING_KEY,

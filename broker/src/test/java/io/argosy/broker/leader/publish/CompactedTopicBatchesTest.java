@@ -46,6 +46,17 @@ final class CompactedTopicBatchesTest extends SendFixture {
     }
 
     @Test
+    void fullTopicAcceptsOnlyBatchesOfTombstones() {
+        leader.fillCompactedTopic("t");
+        assertThat(errorOf(batchEndingWith(0, List.of("k"), Map.of("kafka.null", "true"))))
+                .isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
+        CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "there");
+        builder.add(ByteBuffer.allocate(0), Optional.empty(), List.of("k"), Map.of("kafka.null", "true"));
+        publish(CompactBatches.sealToBytes(builder, 1, 0, 2));
+        assertThat(stored(0)).hasSize(1);
+    }
+
+    @Test
     void onlyATombstoneMayHaveAnEmptyBody() {
         assertThat(errorOf(batchEndingWith(0, List.of(), Map.of()))).isEqualTo(ErrorCode.MESSAGE_BODY_EMPTY);
         assertThat(errorOf(batchEndingWith(0, List.of("k"), Map.of("kafka.null", "false"))))

@@ -141,6 +141,45 @@ class KafkaOverloadTest extends ProduceFixture {
         assertThat(leader.queues.appendedCount()).isEqualTo(2);
     }
 
+    private static TestRecordBatch tombstone() {
+        return TestRecordBatch.of().add(1, new byte[] {'k'}, null).codec(RecordCodec.ZSTD);
+    }
+
+    private static TestRecordBatch tombstoneAndValue(int valueBytes) {
+        return tombstone().add(1, new byte[] {'k'}, new byte[valueBytes]);
+    }
+
+    @Test
+    void tombstonesDoNotWaitForAFullCompactedTopic() {
+        leader.fillCompactedTopic("t");
+        Client client = new Client()
+                .send(produce("t", tombstone()), produce("t", tombstone().producer(7, 0, 0)));
+        assertThat(client.responses()).containsExactly("offset 0", "offset 1");
+    }
+
+    @Test
+    void tombstoneDoesNotOvertakeARejectedValueOfAnIdempotentProducer() {
+        leader.fillCompactedTopic("t");
+        Client client = new Client();
+        for (int attempt = 0; attempt < 3; attempt++) {
+            client.send(
+                    produce("t", tombstoneAndValue(0).producer(7, 0, 0)),
+                    produce("t", tombstone().producer(7, 0, 2)));
+            assertThat(client.responses()).containsExactly("NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS");
+        }
+    }
+
+    /** If each poll decompressed the waiting batch, the request would fail as too large. */
+    @Test
+    void tombstoneDoesNotOvertakeAValueThatWaitedInVain() {
+        leader.fillCompactedTopic("t");
+        Client client = new Client().send(produce("t", tombstoneAndValue(4 << 20)), produce("t", tombstone()));
+        assertThat(client.responses()).isEmpty();
+        run(Duration.ofSeconds(11));
+        assertThat(client.responses()).containsExactly("NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS");
+        assertThat(leader.queues.appendedCount()).isZero();
+    }
+
     @Test
     void fullTopicHoldsOnlyAPartOfTheRequestMemory() {
         fillTopic();

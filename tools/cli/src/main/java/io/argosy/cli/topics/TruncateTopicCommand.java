@@ -9,6 +9,7 @@ import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.PlanTruncationRequest;
 import io.argosy.proto.v1.PlanTruncationResponse;
 import java.io.Console;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Parameters;
         name = "truncate",
         description = {
             "Permanently deletes the oldest messages of a topic, or all of them, even if they are unread.",
+            "In a compacted topic, this deletes the current values of keys. To delete single keys, send tombstones.",
             "The topic keeps its settings, its offsets and its pending delayed and transactional messages. The command"
                     + " shows what it will delete and asks first. Messages that arrive while it asks are kept."
         },
@@ -58,6 +60,7 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
     @Option(names = "--yes", description = "Delete without asking. Required if the command does not run in a terminal")
     private boolean confirmed;
 
+    private boolean isCompacted;
     private final PlanTruncationRequest.Builder request = PlanTruncationRequest.newBuilder();
 
     @Override
@@ -89,6 +92,7 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
                 .forEach(plan -> plans.put(plan.group(), plan.response()));
         fanOut.requireAllAvailable("so nothing was deleted");
         PlanTruncationResponse planned = sum(plans.values());
+        isCompacted = planned.getMessages() > 0 && isCompacted(admin, hosts.get(0));
         if (!confirmed && planned.getMessages() > 0) {
             confirm(planned);
         }
@@ -110,6 +114,15 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
                         .put("messages", deleted.getMessages())
                         .put("bytes", deleted.getBytes()),
                 "deleted " + describe(deleted));
+    }
+
+    private boolean isCompacted(AdminClient admin, Group host) {
+        CleanupPolicy policy = admin.forGroup(host)
+                .describeTopic(name, false)
+                .getTopic()
+                .getCompaction()
+                .getCleanupPolicy();
+        return policy == CleanupPolicy.CLEANUP_POLICY_COMPACT || policy == CleanupPolicy.CLEANUP_POLICY_COMPACT_DELETE;
     }
 
     private void confirm(PlanTruncationResponse plan) {
@@ -152,6 +165,7 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
                         .collect(Collectors.joining(", "));
         return TextFormatting.formatCount(plan.getMessages(), "message") + " ("
                 + TextFormatting.formatSize(plan.getBytes()) + ") of topic " + name
+                + (isCompacted ? ", including current values of keys, because the topic is compacted" : "")
                 + (unread.isEmpty() ? "" : "; unread: " + unread);
     }
 }

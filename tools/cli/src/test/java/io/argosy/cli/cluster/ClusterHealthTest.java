@@ -453,6 +453,9 @@ final class ClusterHealthTest {
         assertThatSingleLine(problems(observedReplica(leader().addFullTopics(events))))
                 .contains("forever", "--storage of its namespace", "argosy topic truncate")
                 .doesNotContain("settle");
+        assertThatSingleLine(problems(observedReplica(leader().addFullTopics(events.setCompacted(true)))))
+                .contains("--tombstone")
+                .doesNotContain("truncate");
     }
 
     @Test

@@ -45,6 +45,14 @@ final class TruncateTopicTest extends ClusterPerClass {
     }
 
     @Test
+    void truncationOfACompactedTopicSaysThatItDeletesCurrentValues() {
+        runOk("topic create table --queues 1 --cleanup-policy compact");
+        runOk("produce table --key k -m v");
+        run("topic truncate table").assertFailed(2, "current values");
+        runOk("topic truncate table --yes").assertOutContains("current values");
+    }
+
+    @Test
     void offsetMustNotBeBeyondTheEnd() throws IOException {
         runOk("topic create offsets --queues 1");
         send("offsets", 3);

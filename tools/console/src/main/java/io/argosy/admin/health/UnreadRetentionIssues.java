@@ -114,8 +114,8 @@ public final class UnreadRetentionIssues {
                 risk.getTopic(),
                 "topic " + risk.getTopic() + " " + description + " " + describeLargestTopic(risk),
                 risk.getKeepsForever()
-                        ? "Raise raft.maxBytes or the --storage of its namespace, or delete old messages: "
-                                + truncateCommand(risk.getTopic())
+                        ? "Raise raft.maxBytes or the --storage of its namespace, or "
+                                + shrinkAdvice(risk.getTopic(), risk.getCompacted())
                         : reader + space,
                 riskDetails(risk));
     }
@@ -136,8 +136,11 @@ public final class UnreadRetentionIssues {
                 riskDetails(risk));
     }
 
-    private static String truncateCommand(String topic) {
-        return "argosy topic truncate --before TIME " + ShellQuoting.quoteLastArgument(topic);
+    private static String shrinkAdvice(String topic, boolean compacted) {
+        return compacted
+                ? "delete keys with tombstones: argosy produce --tombstone --key KEY "
+                        + ShellQuoting.quoteLastArgument(topic)
+                : "delete old messages: argosy topic truncate --before TIME " + ShellQuoting.quoteLastArgument(topic);
     }
 
     private static String describeLargestTopic(TopicRisk risk) {
@@ -210,7 +213,7 @@ public final class UnreadRetentionIssues {
                             + " rejects new messages, because it " + describeKeeping(full.getCompacted()) + ", and "
                             + (full.getCompacted() ? "its messages" : "they") + " fill its share of "
                             + TextFormatting.formatSize(full.getReserveBytes()) + ".",
-                    "Raise " + limit + ", or delete old messages: " + truncateCommand(full.getTopic()),
+                    "Raise " + limit + ", or " + shrinkAdvice(full.getTopic(), full.getCompacted()),
                     details);
         }
         boolean hasGroup = !full.getGroup().isEmpty();
