@@ -1,7 +1,8 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.broker.leader.retention.LogSizeLimit;
-import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -105,7 +106,7 @@ final class ConfigReloader {
         RaftStatus status = raft.status();
         long usedBytes = status.logBytes() + history.sizeBytes();
         long room = limit.capacityWith(maxBytes).logBytesMax(usedBytes, status.spareSegmentBytes());
-        long kept = (long) (RetentionConfig.TRIM_RATIO * room);
+        long kept = (long) (THRESHOLDS.reclaim() * room);
         return usedBytes >= kept && room < limit.logBytesMax(usedBytes, status.spareSegmentBytes())
                 ? Optional.of(
                         "the log and the history files have " + usedBytes + " bytes and would keep less than " + kept

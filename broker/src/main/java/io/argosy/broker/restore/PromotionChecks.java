@@ -1,5 +1,7 @@
 package io.argosy.broker.restore;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.ClampedPeriod;
@@ -9,8 +11,6 @@ import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.retention.LogCapacity;
-import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.retention.SpacePolicy;
 import io.argosy.broker.restore.BackupReplayer.ReplayResult;
 import io.argosy.broker.restore.RestorePeers.Inspection;
 import io.argosy.broker.restore.RestorePeers.Peer;
@@ -450,7 +450,7 @@ final class PromotionChecks {
                         .mapToLong(ReplicaFacts::getLogBytes)
                         .max()
                         .orElseThrow();
-        long neededBytes = (long) (logBytes / RetentionConfig.TRIM_RATIO) + 1;
+        long neededBytes = (long) (logBytes / THRESHOLDS.reclaim()) + 1;
         List<String> remedies = new ArrayList<>();
         replicas.forEach((id, facts) -> {
             long missingBytes = neededBytes - facts.getCapacityBytes();
@@ -485,11 +485,11 @@ final class PromotionChecks {
         long unreplayedBytes =
                 Math.max(0, logBytes - inspector.replayer().logSize().bytes());
         // A fuller storage may lack the space to rewrite its history files.
-        return logBytes < SpacePolicy.NEARLY_FULL_RATIO * capacityBytes
+        return logBytes < THRESHOLDS.nearlyFull() * capacityBytes
                 && inspector
                         .replayer()
                         .retainedBytes()
-                        .filter(bytes -> bytes + unreplayedBytes <= SpacePolicy.RETAINED_RATIO * capacityBytes)
+                        .filter(bytes -> bytes + unreplayedBytes <= THRESHOLDS.retained() * capacityBytes)
                         .isPresent();
     }
 
@@ -502,7 +502,7 @@ final class PromotionChecks {
         long untrimmedBytes = logBytes - Math.min(dependencies.raft().storage().segmentBytes(), logBytes / 10);
         return inspector.replayer().logSize().partlyTrimmed()
                 && replicas.values().stream()
-                        .allMatch(facts -> untrimmedBytes < RetentionConfig.TRIM_RATIO * facts.getCapacityBytes());
+                        .allMatch(facts -> untrimmedBytes < THRESHOLDS.reclaim() * facts.getCapacityBytes());
     }
 
     /** Rounds up, so that following the advice is enough. */

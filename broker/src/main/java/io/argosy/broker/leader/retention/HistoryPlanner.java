@@ -1,7 +1,8 @@
 package io.argosy.broker.leader.retention;
 
-import static io.argosy.broker.leader.retention.SpacePolicy.NEARLY_FULL_RATIO;
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
+import io.argosy.broker.leader.retention.RetentionAction.Move;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
 import io.argosy.broker.state.queue.MessagePosition;
@@ -25,9 +26,6 @@ final class HistoryPlanner {
 
     private static final Duration SHORT_RETENTION_MAX = LOG_AGE_MAX.plusDays(7);
 
-    /** From this usage on, messages with a long retention are moved, so that they do not delay a later trim. */
-    static final double EARLY_MOVE_RATIO = 0.5;
-
     /** An early move leaves this part of the limit in the log, for followers and consumers that lag. */
     private static final double LOG_TAIL_RATIO = 0.1;
 
@@ -42,15 +40,12 @@ final class HistoryPlanner {
     private static final long MOVED_BYTES_PER_SECOND = 48 << 20;
     private static final double SECONDS_PER_JOB = 0.5;
 
-    /** @param remainingBytes an estimate of the messages that must be moved before a trim frees space */
-    record Move(long upToIndex, long remainingBytes) {}
-
     private HistoryPlanner() {}
 
     /** Returns the size of a job, which briefly needs twice as much space. */
     static long jobBytes(RetentionCheck check) {
-        return Math.min(
-                JOB_BYTES_MAX, (long) (check.limitBytes() * (check.usedRatio() < NEARLY_FULL_RATIO ? 0.04 : 0.02)));
+        return Math.min(JOB_BYTES_MAX, (long)
+                (check.limitBytes() * (check.usedRatio() < THRESHOLDS.nearlyFull() ? 0.04 : 0.02)));
     }
 
     static Move planMove(RetentionCheck check, LogSegments log, long movedIndex, List<TopicBacklog> backlogs) {
@@ -76,8 +71,8 @@ final class HistoryPlanner {
         }
         // Both limits advance by whole segments. Otherwise each new entry, even a job's own, would start another job.
         long beforeTail = log.indexToFreeAtMost(log.bytes() - (long) (LOG_TAIL_RATIO * check.limitBytes()));
-        boolean movesEarly =
-                check.usedRatio() >= EARLY_MOVE_RATIO && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
+        boolean movesEarly = check.usedRatio() >= THRESHOLDS.earlyMove()
+                && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
         long wanted = movesEarly ? beforeTail : 0;
         if (check.indexBySize() > 0) {
             // One trim frees all that a cut has deleted.
@@ -89,7 +84,7 @@ final class HistoryPlanner {
         long garbageBytes = log.bytesUpTo(check.appliedIndex()) - log.bytesFreedBy(movedIndex) - retainedBytes;
         SegmentSummary first = log.firstKeptBy(movedIndex);
         long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.limitBytes());
-        if (check.usedRatio() < NEARLY_FULL_RATIO) {
+        if (check.usedRatio() < THRESHOLDS.nearlyFull()) {
             toleratedBytes = first.bytes() + Math.max(toleratedBytes, log.bytes() / GARBAGE_DIVISOR);
         }
         if (check.indexBySize() > 0 && garbageBytes > toleratedBytes) {
@@ -135,7 +130,8 @@ final class HistoryPlanner {
             RetentionCheck check, Map<HistoryFile, Long> retainedBytes, boolean shortOfSpace) {
         ToDoubleFunction<HistoryFile> retainedShare = file ->
                 (double) retainedBytes.getOrDefault(file, 0L) / file.name().sizeBytes();
-        double garbageShare = check.usedRatio() < NEARLY_FULL_RATIO ? 1.0 / GARBAGE_DIVISOR : NEARLY_FULL_GARBAGE_RATIO;
+        double garbageShare =
+                check.usedRatio() < THRESHOLDS.nearlyFull() ? 1.0 / GARBAGE_DIVISOR : NEARLY_FULL_GARBAGE_RATIO;
         double shareMax = shortOfSpace ? 1 - garbageShare : 0.5;
         List<HistoryFile> files = retainedBytes.keySet().stream()
                 .filter(file -> retainedShare.applyAsDouble(file) <= shareMax)

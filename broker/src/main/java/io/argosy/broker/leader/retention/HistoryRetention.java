@@ -6,7 +6,6 @@ import io.argosy.broker.leader.history.HistoryJob;
 import io.argosy.broker.leader.history.JobSteps;
 import io.argosy.broker.leader.history.RangeSelector;
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.TrimLog;
@@ -22,6 +21,7 @@ import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -34,16 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces retention from feature level 21 on. Each check runs these steps in order, on one thread that may block on the disk:
- * raise start offsets, drop unneeded files, move the oldest entries, trim the log, rewrite files, and compact. It keeps no progress of its
- * own, so the next check or the next leader resumes from the replicated state.
+ * Runs the actions that the {@link RetentionPlanner} chooses, one round per check, on one thread that may block on the disk. The next
+ * check or the next leader resumes from the replicated state.
  */
 final class HistoryRetention implements RetentionCheck.Handler {
 
     private static final Logger log = LoggerFactory.getLogger(HistoryRetention.class);
-
-    /** Bounds the time for which dropping the files of a large topic delays the other steps. */
-    private static final int DROPS_PER_CHECK_MAX = 64;
 
     private final LogRetention.Dependencies dependencies;
     private final ReplicatedState state;
@@ -57,6 +53,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
     /** The files that a rewrite would not shrink, by ID, with their retained bytes at that time. */
     private final Map<Long, Long> unshrinkableFiles = new HashMap<>();
 
+    // The last measurement.
+    private Set<TopicView> measuredTopics = Set.of();
+    private SpacePolicy policy;
+
     private boolean changed;
     private boolean lastMoveFailed;
 
@@ -65,6 +65,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         this.state = dependencies.state();
         this.queues = state.queues();
         this.gate = gate;
+        this.policy = new SpacePolicy(dependencies.space().lastLimits(), List.of());
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
         this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
@@ -81,27 +82,87 @@ final class HistoryRetention implements RetentionCheck.Handler {
         return steps.start(check.isCurrent(), () -> {
             changed = false;
             return drop(state.history().manifest().filesIn(State.STAGED).iterator())
-                    .thenCompose(done -> deleteMessages(check))
-                    .thenCompose(policy -> dropUnneededFiles()
-                            .thenCompose(done -> move(check, policy))
-                            .thenCompose(done -> releaseSavedMessages())
-                            .thenCompose(done -> trim(check))
-                            .thenCompose(done -> rewrite(check))
-                            .thenCompose(done -> compact(check, policy)))
+                    .thenCompose(done -> {
+                        measure();
+                        return runStepsAfter(RetentionStep.IDLE, check);
+                    })
                     .thenApply(done -> changed);
         });
+    }
+
+    private void measure() {
+        measuredTopics = Set.copyOf(state.topics().allIncludingDeleted());
+        policy = dependencies.space().refresh();
+    }
+
+    private CompletableFuture<Void> runStepsAfter(RetentionStep previous, RetentionCheck check) {
+        var planner = new RetentionPlanner(snapshot(check));
+        RetentionPlanner.Plan plan = planner.next(previous);
+        if (previous.compareTo(RetentionStep.MOVE) < 0
+                && (plan.step() == RetentionStep.IDLE || plan.step().compareTo(RetentionStep.MOVE) >= 0)) {
+            gate.setMoveSeconds(HistoryPlanner.secondsToMove(planner.move().remainingBytes(), check));
+        }
+        return plan.action() instanceof RetentionAction.Wait
+                ? CompletableFuture.completedFuture(null)
+                : run(plan.action(), check).thenCompose(done -> runStepsAfter(plan.step(), check));
+    }
+
+    private CompletableFuture<Void> run(RetentionAction action, RetentionCheck check) {
+        if (action instanceof RetentionAction.Expire expire) {
+            return deleteMessages(expire.keptBytes(), check);
+        } else if (action instanceof RetentionAction.DropFiles drop) {
+            return drop(drop.files().iterator());
+        } else if (action instanceof RetentionAction.Move move) {
+            return move(move.upToIndex(), check);
+        } else if (action instanceof RetentionAction.ReleaseSaved) {
+            return releaseSavedMessages();
+        } else if (action instanceof RetentionAction.Trim trim) {
+            return trim(trim.upToIndex(), check);
+        } else if (action instanceof RetentionAction.Rewrite rewrite) {
+            return rewrite(rewrite.files(), check);
+        }
+        return compactor
+                .runStep(
+                        ((RetentionAction.Compact) action).topics(),
+                        check.appliedIndex(),
+                        check.usedRatio(),
+                        HistoryPlanner.jobBytes(check),
+                        check.isCurrent())
+                .thenAccept(ran -> changed |= ran);
+    }
+
+    private StorageSnapshot snapshot(RetentionCheck check) {
+        HistoryManifest manifest = state.history().manifest();
+        unshrinkableFiles.keySet().retainAll(manifest.files().keySet());
+        Map<Long, Long> retainedBytes = new HashMap<>();
+        Set<Long> unrewritable = new HashSet<>();
+        for (HistoryFile file : manifest.files().values()) {
+            long bytes = file.hasLiveExtents() ? queues.historyUsage().retainedBytes(file) : 0;
+            retainedBytes.put(file.id(), bytes);
+            if (bytes == unshrinkableFiles.getOrDefault(file.id(), 0L)
+                    || !state.localHistory().directory().hasIntact(file.name())) {
+                unrewritable.add(file.id());
+            }
+        }
+        return new StorageSnapshot(
+                check,
+                policy,
+                new LogSegments(dependencies.log().segments()),
+                manifest,
+                queues.trimIndex(),
+                LogRetention.archivedIndex(state),
+                retainedBytes,
+                unrewritable,
+                state.savedMessages().totalBytes(),
+                queues.isExpirySuspended(check.nowMillis()),
+                compactableTopics(check));
     }
 
     private CompletableFuture<Void> propose(Command command) {
         return steps.propose(command, Object.class).thenAccept(result -> changed |= !Boolean.FALSE.equals(result));
     }
 
-    /** Returns the measurements after the deletion. */
-    private CompletableFuture<SpacePolicy> deleteMessages(RetentionCheck check) {
-        Set<TopicView> plannedTopics = Set.copyOf(state.topics().allIncludingDeleted());
-        SpacePolicy policy = dependencies.space().refresh();
-        Map<Integer, Long> kept = policy.bytesToKeep(
-                check.usedRatio() >= dependencies.config().trimAtUsedRatio(), check.cutMarginBytes());
+    private CompletableFuture<Void> deleteMessages(Map<Integer, Long> kept, RetentionCheck check) {
         var planner = new StartOffsetPlanner(queues);
         List<StartOffset> offsets = new ArrayList<>();
         for (TopicBacklog backlog : policy.backlogs()) {
@@ -109,7 +170,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
             offsets.addAll(planner.plan(backlog, keptBytes, policy.reserveOf(backlog), check));
         }
         if (offsets.isEmpty()) {
-            return CompletableFuture.completedFuture(policy);
+            return CompletableFuture.completedFuture(null);
         }
         var losses =
                 new UnackedTrimLossFinder(state.consumerGroups()).findLossesBelow(offsets, queues::storedStartOffset);
@@ -123,7 +184,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                             .distinct()
                             .anyMatch(id -> state.topics()
                                     .topicIncludingDeleted(id)
-                                    .filter(plannedTopics::contains)
+                                    .filter(measuredTopics::contains)
                                     .isEmpty())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
@@ -131,29 +192,14 @@ final class HistoryRetention implements RetentionCheck.Handler {
                                     dependencies.proposer(), dependencies.clock())
                             .deleteBefore(offsets, DeleteBefore.Cause.RETENTION, listener));
                 })
-                .thenApply(done -> {
+                .thenRun(() -> {
                     // A busy topic at its size limit always has more to delete, so only an unfinished cut continues.
                     changed |= policy.backlogs().stream()
                             .anyMatch(
                                     backlog -> kept.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE)
                                             < backlog.retainedBytes() / 2);
-                    return dependencies.space().refresh();
+                    measure();
                 });
-    }
-
-    private CompletableFuture<Void> dropUnneededFiles() {
-        return drop(state.history().manifest().files().values().stream()
-                .filter(this::isBackedUpOrInGap)
-                .filter(file -> !file.hasLiveExtents() || queues.historyUsage().retainedBytes(file) == 0)
-                .limit(DROPS_PER_CHECK_MAX)
-                .iterator());
-    }
-
-    /** The backup uploads a file with the entry that made it live, so the file stays as long as that entry does. */
-    private boolean isBackedUpOrInGap(HistoryFile file) {
-        BackupState backup = state.backup().current();
-        return !backup.mode().isArchiving()
-                || file.commitIndex() <= Math.max(backup.progress().archivedIndex(), queues.trimIndex());
     }
 
     private CompletableFuture<Void> drop(Iterator<HistoryFile> files) {
@@ -164,25 +210,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 : CompletableFuture.completedFuture(null);
     }
 
-    private CompletableFuture<Void> move(RetentionCheck check, SpacePolicy policy) {
+    private CompletableFuture<Void> move(long upToIndex, RetentionCheck check) {
         long movedIndex = queues.movedIndex();
-        var segments = new LogSegments(dependencies.log().segments());
-        HistoryPlanner.Move move = HistoryPlanner.planMove(check, segments, movedIndex, policy.backlogs());
-        long savedBytes = state.savedMessages().totalBytes();
-        gate.setMoveSeconds(HistoryPlanner.secondsToMove(
-                move.remainingBytes() + (check.indexBySize() > 0 ? savedBytes : 0), check));
-        // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up before more is
-        // moved.
-        long upToIndex = movedIndex > queues.trimIndex() ? 0 : Math.max(move.upToIndex(), queues.trimIndex());
-        // Compaction waits for the first job, which ends the rules of lower feature levels.
-        if (upToIndex == 0
-                && movedIndex == 0
-                && !compactableTopics(check, policy).isEmpty()) {
-            upToIndex = 1;
-        }
-        if (upToIndex <= movedIndex) {
-            return CompletableFuture.completedFuture(null);
-        }
         RangeSelector.Selection selection =
                 selector.fromLog(state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check));
         // The entries before the first retained message can be trimmed even if the disk is too full for a file.
@@ -201,9 +230,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     }
 
     private CompletableFuture<Void> releaseSavedMessages() {
-        long movedIndex = queues.movedIndex();
         List<ReleaseSavedMessages.Release> releases = state.savedMessages().queues().stream()
-                .filter(any -> movedIndex > 0)
                 .sorted(Comparator.comparingInt(SavedQueue::topicId).thenComparingInt(SavedQueue::queueId))
                 .flatMap(saved -> state
                         .savedMessages()
@@ -220,11 +247,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 : propose(new ReleaseSavedMessages(dependencies.clock().millis(), releases));
     }
 
-    private CompletableFuture<Void> trim(RetentionCheck check) {
-        long wanted = Math.min(queues.movedIndex(), check.deletableIndex());
-        if (wanted <= queues.trimIndex()) {
-            return CompletableFuture.completedFuture(null);
-        }
+    private CompletableFuture<Void> trim(long wanted, RetentionCheck check) {
         return steps.<Long>await(
                         done -> dependencies.copier().copy(wanted, List.of(), check.copyBytesMax(), done::complete))
                 .thenCompose(upToIndex -> upToIndex <= queues.trimIndex()
@@ -237,7 +260,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     }
 
     /** Returns the sizes by topic ID. */
-    private NavigableMap<Integer, Compactor.TopicSize> compactableTopics(RetentionCheck check, SpacePolicy policy) {
+    private NavigableMap<Integer, Compactor.TopicSize> compactableTopics(RetentionCheck check) {
         NavigableMap<Integer, Compactor.TopicSize> topics = new TreeMap<>();
         for (TopicBacklog backlog : policy.backlogs()) {
             TopicView topic = backlog.topic();
@@ -254,48 +277,14 @@ final class HistoryRetention implements RetentionCheck.Handler {
         return topics;
     }
 
-    private CompletableFuture<Void> compact(RetentionCheck check, SpacePolicy policy) {
+    private CompletableFuture<Void> rewrite(List<HistoryFile> files, RetentionCheck check) {
         HistoryManifest manifest = state.history().manifest();
-        // A job needs space until its inputs are deleted, so it waits for those of the previous one.
-        if (manifest.movedIndex() == 0
-                || !manifest.filesIn(State.RETIRED).isEmpty()
-                || queues.isExpirySuspended(check.nowMillis())) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return compactor
-                .runStep(
-                        compactableTopics(check, policy),
-                        check.appliedIndex(),
-                        check.usedRatio(),
-                        HistoryPlanner.jobBytes(check),
-                        check.isCurrent())
-                .thenAccept(ran -> changed |= ran);
-    }
-
-    private CompletableFuture<Void> rewrite(RetentionCheck check) {
-        HistoryManifest manifest = state.history().manifest();
-        unshrinkableFiles.keySet().retainAll(manifest.files().keySet());
-        Map<HistoryFile, Long> candidates = new HashMap<>();
-        for (HistoryFile file : manifest.filesIn(State.LIVE)) {
-            long bytes = queues.historyUsage().retainedBytes(file);
-            if (bytes > 0
-                    && bytes != unshrinkableFiles.getOrDefault(file.id(), 0L)
-                    && state.localHistory().directory().hasIntact(file.name())
-                    && isBackedUpOrInGap(file)) {
-                candidates.put(file, bytes);
-            }
-        }
-        List<HistoryFile> files = HistoryPlanner.planRewrite(
-                check, candidates, check.usedRatio() >= dependencies.config().throttleAtUsedRatio());
-        // A rewrite needs space until its inputs are deleted, so it waits for those of the previous one.
-        if (files.isEmpty() || !manifest.filesIn(State.RETIRED).isEmpty()) {
-            return CompletableFuture.completedFuture(null);
-        }
         RangeSelector.Selection selection = selector.fromFiles(state.topics(), files);
         // A batch is kept whole, even if most of its messages are deleted.
         if (!selection.omitsMessages()
                 && (files.size() == 1 || files.get(0).name().sizeBytes() >= HistoryPlanner.SMALL_FILE_BYTES)) {
-            files.forEach(file -> unshrinkableFiles.put(file.id(), candidates.getOrDefault(file, 0L)));
+            files.forEach(file ->
+                    unshrinkableFiles.put(file.id(), queues.historyUsage().retainedBytes(file)));
             return CompletableFuture.completedFuture(null);
         }
         return job.run(selection.ranges(), manifest.movedIndex(), files).thenCompose(done -> {
@@ -308,7 +297,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 written.forEach(file ->
                         unshrinkableFiles.put(file.id(), queues.historyUsage().retainedBytes(file)));
             }
-            return dropUnneededFiles();
+            return drop(new RetentionPlanner(snapshot(check)).unneededFiles().iterator());
         });
     }
 }

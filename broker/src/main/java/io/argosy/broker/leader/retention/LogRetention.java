@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.history.JobSteps;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
@@ -26,7 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
-import java.util.function.DoubleToLongFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,36 +41,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The log deletes whole segments, so a trim by size ends where one of the leader's sealed segments ends. A replica with other
  * boundaries keeps up to one segment more. A replica that rejects sends seals its only segment, so that a trim can delete it.
- *
- * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the hard threshold
- * goes further, so that sends never wait for the backup. Applying that trim records a gap (docs/adr/0054).
  */
 public final class LogRetention {
 
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
-
-    /** How far below its size threshold a trim shrinks the log, as a fraction of the log's capacity. */
-    private static final double TRIM_HYSTERESIS_RATIO = 0.05;
-
-    private static final double HARD_TRIM_MARGIN = 0.25;
-
-    /**
-     * The largest fraction of the log per trim, unless the first segment is larger. Limits the loss if another program fills the disk
-     * temporarily.
-     */
-    private static final double RATIO_PER_TRIM_MAX = 0.5;
-
-    /**
-     * Before old log entries are deleted, the messages that must survive are copied to the state
-     * store. This limits the bytes copied per deletion, as a fraction of the maximum log size. The copies are
-     * replicated through the log, so the log grows before it shrinks.
-     */
-    private static final double COPY_BUDGET_RATIO_MAX = 0.04;
-
-    /** The same limit while a trim waits for the backup and the log is near the hard threshold or above it. */
-    private static final double COPY_BUDGET_RATIO_MIN = 0.01;
-
-    private static final long PRE_TRIM_COPY_BYTES_MAX = 256L << 20;
 
     /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
     private static final double LOG_GROWTH_RATIO_PER_CHECK = 0.01;
@@ -82,9 +57,6 @@ public final class LogRetention {
 
     /** On a full disk, the limit shrinks with the log. Without this minimum, the commands of each trim would cause another. */
     private static final long FULL_DISK_ROLLED_LOG_BYTES_MIN = 64 << 10;
-
-    /** How long a trim that exceeds {@link #RATIO_PER_TRIM_MAX} waits for the backup. Even a healthy one lacks the newest entries. */
-    private static final long BACKUP_WAIT_MILLIS = 5000;
 
     private static final int TIMESTAMP_READ_BYTES = 64 << 10;
 
@@ -217,7 +189,7 @@ public final class LogRetention {
         long limitBytes = Math.max(1, config.capacity().logBytesMax(usedBytes, status.spareSegmentBytes()));
         double usedRatio = (double) usedBytes / limitBytes;
         capacityBytes = limitBytes;
-        shortOfSpace = usedRatio >= config.trimAtUsedRatio();
+        shortOfSpace = usedRatio >= THRESHOLDS.reclaim();
         gate.onLogMeasured(usedBytes, limitBytes);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
         // Only sends fill a segment, so the only one would stay for as long as they are rejected.
@@ -324,7 +296,7 @@ public final class LogRetention {
         if (status.firstIndex() > trimIndex) {
             return false;
         }
-        if (usedRatio >= HistoryPlanner.EARLY_MOVE_RATIO
+        if (usedRatio >= THRESHOLDS.earlyMove()
                 && trimIndex > segmentsDeletedUpToIndex
                 && stateMachine.durableAppliedIndex() < trimIndex) {
             long startMillis = clock.millis();
@@ -347,43 +319,32 @@ public final class LogRetention {
         boolean hasHistoryFiles = state.features().isOn(Feature.HISTORY_FILES);
         boolean expiryIsDue = now >= nextAgeCheckMillis;
         // Measuring all queues is expensive, and deleted data can keep the storage above the trim threshold for long.
-        boolean hasGrown = usedRatio >= HistoryPlanner.EARLY_MOVE_RATIO
+        boolean hasGrown = usedRatio >= THRESHOLDS.earlyMove()
                 && Math.abs(usedBytes - lastRunUsedBytes) >= LOG_GROWTH_RATIO_PER_CHECK / 2 * limitBytes;
         boolean isIdle = !hasGrown
-                && usedRatio < config.throttleAtUsedRatio()
+                && usedRatio < THRESHOLDS.undeletable()
                 && Math.abs(now - lastRunMillis) < IDLE_RUN_INTERVAL_MILLIS;
         if (hasHistoryFiles && !expiryIsDue && !runContinues && !waitingForBackup && isIdle) {
             return;
         }
         lastRunMillis = now;
         lastRunUsedBytes = usedBytes;
-        BackupState backedUp = state.backup().current();
-        long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
-        long cappedIndex = segments.indexToFreeAtMost((long) (RATIO_PER_TRIM_MAX * segments.bytes()));
-        DoubleToLongFunction indexToShrinkTo = ratio -> Math.min(
-                segments.indexToFreeAtLeast(usedBytes - (long) (ratio * limitBytes)),
-                Math.max(cappedIndex, segments.indexToFreeAtLeast(1)));
-        // Do not wait for slow followers. A follower that still needs the deleted entries gets a snapshot instead.
-        long bySize = shortOfSpace ? indexToShrinkTo.applyAsLong(config.trimAtUsedRatio() - TRIM_HYSTERESIS_RATIO) : 0;
+        long archivedIndex = archivedIndex(state);
         waitingForBackupSinceMillis = waitingForBackup ? waitingForBackupSinceMillis : now;
-        waitingForBackup = bySize > archivedIndex;
+        var target = TrimTarget.of(
+                segments, usedBytes, limitBytes, archivedIndex, Math.abs(now - waitingForBackupSinceMillis));
+        waitingForBackup = target.waitsForBackup();
         gate.setTrimWaitsForBackup(waitingForBackup);
-        if (usedRatio >= config.hardTrimRatio() && !waitingForBackup) {
-            // The larger margin is not worth a gap in the backup.
-            bySize = Math.min(indexToShrinkTo.applyAsLong(config.hardTrimRatio() - HARD_TRIM_MARGIN), archivedIndex);
-        }
-        boolean mayPassBackup = usedRatio >= config.hardTrimRatio()
-                && (bySize <= cappedIndex || Math.abs(now - waitingForBackupSinceMillis) >= BACKUP_WAIT_MILLIS);
         var check = new RetentionCheck(
                 now,
                 status.appliedIndex(),
                 limitBytes,
                 usedRatio,
                 expiryIsDue,
-                bySize,
+                target.indexBySize(),
                 expiryIsDue || runContinues ? Math.min(lastOldIndex(status, now), archivedIndex) : 0,
-                mayPassBackup ? Math.max(bySize, archivedIndex) : Math.max(archivedIndex, queues.trimIndex()),
-                Math.min(PRE_TRIM_COPY_BYTES_MAX, (long) (preTrimCopyBudgetRatio(usedRatio) * limitBytes)),
+                Math.max(target.deletableIndex(), queues.trimIndex()),
+                target.copyBytesMax(),
                 () -> raft.status().term() == status.term()
                         && state.features().isOn(Feature.HISTORY_FILES) == hasHistoryFiles);
         if (expiryIsDue) {
@@ -421,14 +382,9 @@ public final class LogRetention {
         }
     }
 
-    /**
-     * Returns how much may be copied before the next trim, as a fraction of the maximum log size. A trim that waits for
-     * the backup begins at the hard threshold, so its copies must leave the space above that threshold to sends.
-     */
-    private double preTrimCopyBudgetRatio(double usedRatio) {
-        return waitingForBackup
-                ? Math.min(COPY_BUDGET_RATIO_MAX, Math.max(COPY_BUDGET_RATIO_MIN, config.hardTrimRatio() - usedRatio))
-                : COPY_BUDGET_RATIO_MAX;
+    static long archivedIndex(ReplicatedState state) {
+        BackupState backup = state.backup().current();
+        return backup.mode().isArchiving() ? backup.progress().archivedIndex() : Long.MAX_VALUE;
     }
 
     /** Returns the last index up to which all entries are older than the longest retention or the age limit of the log. */

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
@@ -84,7 +86,7 @@ public final class LogSpaceGate implements WriteGate {
      * wait for the backup, so a trim that does is behind only from the hard threshold.
      */
     OptionalLong allowedBytesPerSecond() {
-        double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.throttleAtUsedRatio();
+        double threshold = trimWaitsForBackup ? THRESHOLDS.nearlyFull() : THRESHOLDS.undeletable();
         double seconds = Math.max(moveSeconds, logUsedRatio < threshold ? 0 : SECONDS_TO_FILL_FREE_SPACE);
         return seconds == 0 ? OptionalLong.empty() : OptionalLong.of((long) (bytesUntilFull / seconds));
     }
@@ -99,7 +101,7 @@ public final class LogSpaceGate implements WriteGate {
      * dead letters may use half of the space above that size. The rest is for acknowledgements and the trim itself.
      */
     public boolean isTooFullForDeadLettering() {
-        return logUsedRatio >= (1 + config.rejectSendsAtUsedRatio()) / 2;
+        return logUsedRatio >= (1 + THRESHOLDS.full()) / 2;
     }
 
     void setTrimWaitsForBackup(boolean waits) {
@@ -109,16 +111,15 @@ public final class LogSpaceGate implements WriteGate {
     /** Opens or closes the gate for all topics, according to the size of the log. */
     synchronized void onLogMeasured(long logBytes, long logBytesMax) {
         double share = (double) logBytes / logBytesMax;
-        bytesUntilFull = (long) (config.rejectSendsAtUsedRatio() * logBytesMax) - logBytes;
+        bytesUntilFull = (long) (THRESHOLDS.full() * logBytesMax) - logBytes;
         logUsedRatio = share;
-        if (logFullError.isEmpty() && share >= config.rejectSendsAtUsedRatio()) {
+        if (logFullError.isEmpty() && share >= THRESHOLDS.full()) {
             logFullError = Optional.of(config.capacity().describeLimit() + ". The log and the history files have "
-                    + logBytes + " bytes; at " + (long) (config.rejectSendsAtUsedRatio() * logBytesMax)
+                    + logBytes + " bytes; at " + (long) (THRESHOLDS.full() * logBytesMax)
                     + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
-        } else if (logFullError.isPresent()
-                && share < config.rejectSendsAtUsedRatio() - RESUME_SENDS_HYSTERESIS_RATIO) {
+        } else if (logFullError.isPresent() && share < THRESHOLDS.full() - RESUME_SENDS_HYSTERESIS_RATIO) {
             logFullError = Optional.empty();
             raft.setRejectsWrites(false);
             log.info("messages are accepted again bytes={} max={}", logBytes, logBytesMax);

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
@@ -14,8 +16,6 @@ import java.util.Optional;
  * share of a {@link SharedBudget}. A pure function of its arguments; immutable.
  */
 public final class SendLimits {
-
-    private static final double UNDELETABLE_RATIO = 0.8;
 
     private final StorageLimits limits;
     private final Map<Integer, Long> reserves;
@@ -43,7 +43,7 @@ public final class SendLimits {
         }
         this.totalBytes =
                 backlogs.stream().mapToLong(TopicBacklog::undeletableBytes).sum();
-        this.totalBytesMax = (long) (UNDELETABLE_RATIO * limits.limitBytes());
+        this.totalBytesMax = (long) (THRESHOLDS.undeletable() * limits.limitBytes());
         long reservedBytes =
                 reserves.values().stream().mapToLong(Long::longValue).sum();
         this.budget = limits.divideBudgetAmongTopics(

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -20,12 +22,6 @@ import java.util.function.ToLongFunction;
  * its unread messages if they are among the smallest backlogs. A pure function of its arguments; immutable.
  */
 public final class SpacePolicy {
-
-    /** While the retained messages fit this part of the limit, no topic affects the retention of another. */
-    public static final double RETAINED_RATIO = 0.7;
-
-    /** From this usage on, little deleted data is tolerated. It could keep sends rejected, so that nothing ever changes. */
-    public static final double NEARLY_FULL_RATIO = 0.85;
 
     /** Deletable messages keep this part of the limit, however many undeletable ones there are. */
     private static final double DELETABLE_RATIO_MIN = 0.05;
@@ -68,7 +64,7 @@ public final class SpacePolicy {
 
     private long budgetBytes(long marginBytes) {
         return Math.max(
-                (long) (RETAINED_RATIO * limits.limitBytes()) - marginBytes,
+                (long) (THRESHOLDS.retained() * limits.limitBytes()) - marginBytes,
                 undeletableBytes + (long) (DELETABLE_RATIO_MIN * limits.limitBytes()));
     }
 

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.topic.TopicView;
@@ -76,7 +78,7 @@ public record SpaceReporter(
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
                     .setFreeBytes(Math.max(0, limitBytes - status.logBytes() - historyBytes))
-                    .setTrimBytes((long) (source.config.trimAtUsedRatio() * limitBytes))
+                    .setTrimBytes((long) (THRESHOLDS.reclaim() * limitBytes))
                     .setPoolBytes(source.monitor.hasSizes() ? policy.limits().poolBytes() : 0)
                     .setPoolUsedBytes(policy.usedPoolBytes());
             if (source.monitor.hasSizes()) {

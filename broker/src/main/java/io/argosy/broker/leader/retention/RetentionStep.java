@@ -1,0 +1,13 @@
+package io.argosy.broker.leader.retention;
+
+/** The steps of one round of retention, in their order. Each runs at most once per round, so that none can starve a later one. */
+public enum RetentionStep {
+    IDLE,
+    EXPIRE,
+    DROP_FILES,
+    MOVE,
+    RELEASE_SAVED_MESSAGES,
+    TRIM,
+    REWRITE,
+    COMPACT
+}
