@@ -38,6 +38,8 @@ public record KafkaAttributes(Optional<ByteString> key, List<Header> headers) {
 
     public static final KafkaAttributes NONE = new KafkaAttributes(Optional.empty(), List.of());
 
+    private static final int INT_BYTES_MAX = 5;
+
     public record Header(ByteString name, Optional<ByteString> value) {}
 
     /** Returns the private field; no bytes if the message has none. */
@@ -61,16 +63,21 @@ public record KafkaAttributes(Optional<ByteString> key, List<Header> headers) {
         }
         try {
             CodedInputStream in = CodedInputStream.newInstance(encoded.slice());
-            in.pushLimit(in.readSInt32());
+            in.pushLimit(readInt(in));
             in.readRawByte(); // The unused attributes.
             in.readSInt64(); // The timestamp delta.
-            in.readSInt32(); // The offset delta.
+            require(readInt(in) == 0); // The offset delta.
             Optional<ByteString> key = read(in);
             read(in); // The value.
             List<Header> headers = new ArrayList<>();
-            for (int left = Math.min(in.readSInt32(), headersMax); left > 0; left--) {
-                headers.add(new Header(read(in).orElseThrow(IOException::new), read(in)));
+            int count = readInt(in);
+            for (int i = 0; i < count; i++) {
+                var header = new Header(read(in).orElseThrow(IOException::new), read(in));
+                if (i < headersMax) {
+                    headers.add(header);
+                }
             }
+            require(count >= 0 && in.getBytesUntilLimit() == 0);
             return new KafkaAttributes(key, headers);
         } catch (IOException malformed) {
             return NONE;
@@ -78,8 +85,21 @@ public record KafkaAttributes(Optional<ByteString> key, List<Header> headers) {
     }
 
     private static Optional<ByteString> read(CodedInputStream in) throws IOException {
-        int length = in.readSInt32();
+        int length = readInt(in);
         return length == -1 ? Optional.empty() : Optional.of(UnsafeByteOperations.unsafeWrap(in.readRawBytes(length)));
+    }
+
+    private static int readInt(CodedInputStream in) throws IOException {
+        int start = in.getTotalBytesRead();
+        long value = in.readSInt64();
+        require(value == (int) value && in.getTotalBytesRead() - start <= INT_BYTES_MAX);
+        return (int) value;
+    }
+
+    private static void require(boolean isWellFormed) throws IOException {
+        if (!isWellFormed) {
+            throw new IOException("malformed record");
+        }
     }
 
     public ByteBuffer encode() {
