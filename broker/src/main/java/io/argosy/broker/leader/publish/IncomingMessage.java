@@ -102,12 +102,14 @@ final class IncomingMessage {
 
     /** Returns the queue of the message's first key in a compacted topic. */
     int queueOfKey(TopicView topic) {
-        List<ByteBuffer> keys = new ArrayList<>(2);
+        List<ByteBuffer> keys = new ArrayList<>(1);
         MessageToRecordConverter.originalKeyOf(bytes, position, length).ifPresent(keys::add);
-        scanAgain().visitKeys((in, keyPosition, keyLength) -> {
-            keys.add(in.slice(keyPosition, keyLength));
-            return false;
-        });
+        if (keys.isEmpty()) {
+            SystemPropertyReader.visitKeys(bytes, position, length, (in, keyPosition, keyLength) -> {
+                keys.add(in.slice(keyPosition, keyLength));
+                return false;
+            });
+        }
         return KeyPartitioner.queueOf(keys.get(0), topic.queueCount());
     }
 

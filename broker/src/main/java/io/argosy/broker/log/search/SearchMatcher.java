@@ -103,9 +103,10 @@ interface SearchMatcher {
                         found[0] = bytesEqual(in, at, size, key);
                         return !found[0];
                     });
-                    found[0] |= MessageToRecordConverter.originalKeyOf(bytes, position, length)
-                            .filter(key::equals)
-                            .isPresent();
+                    found[0] = found[0]
+                            || MessageToRecordConverter.originalKeyOf(bytes, position, length)
+                                    .filter(key::equals)
+                                    .isPresent();
                 }
                 return found[0];
             }
