@@ -97,7 +97,6 @@ ensure_toolchain
 . scripts/build.sh
 . scripts/compile.sh
 # Like the servers, the tests need a locale in which the JVM can encode every file name.
-. scripts/jvm.sh
 use_utf8_locale || true
 # In a virtual machine, huge pages save a tenth of the CPU time.
 test_flags=$(huge_pages_flag)
