@@ -1,5 +1,8 @@
 package io.argosy.broker.state.queue;
 
+import java.util.HashMap;
+import java.util.Map;
+
 /** Examines the part of a queue that an open Kafka transaction keeps from consumers, for searches and exports. Thread-safe. */
 public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
     private static final int EXAMINED_RANGES_MAX = 8192;
@@ -16,11 +19,9 @@ public record HeldBackRanges(QueueIndex index, int topicId, int queueId) {
         long[] end = {index.stableOffset(topicId, queueId)};
         long max = index.maxOffset(topicId, queueId);
         int[] rangesLeft = {EXAMINED_RANGES_MAX};
-
-        var aborts = new AbortLookup(index, topicId, queueId);
+        Map<Long, Boolean> committedByTransaction = new HashMap<>();
         index.visitRanges(topicId, queueId, end[0], max, range -> {
-            // Cheaper than isCommitted. It errs only for an abort that is just being applied.
-            if (!index.transactions().contains(range.transaction(), topicId, queueId) && !aborts.isAborted(range)) {
+            if (committedByTransaction.computeIfAbsent(range.transaction(), unused -> isCommitted(range))) {
                 end[0] = range.endOffset();
             }
             return --rangesLeft[0] > 0;
