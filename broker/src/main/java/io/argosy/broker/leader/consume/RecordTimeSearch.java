@@ -84,7 +84,7 @@ final class RecordTimeSearch {
                 continue;
             }
             long millis = range.maxRecordTimeMillis();
-            if (millis >= wantedMillis || (wantsHighest() && range.beginsInsideBatch())) {
+            if (millis >= wantedMillis || (wantsHighest() && range.isPartOfBatch() && millis >= highestMillis)) {
                 Optional<OffsetResult> best = bestRecordOf(range);
                 if (best.isEmpty() || best.get().timeMillis() >= wantedMillis) {
                     return best;
@@ -117,7 +117,7 @@ final class RecordTimeSearch {
      * compacted meanwhile, restarts the search and returns empty.
      */
     private Optional<OffsetResult> bestRecordOf(ConsecutiveMessageRange range) {
-        if (!range.isRecordBatch() || (range.count() == 1 && !range.beginsInsideBatch())) {
+        if (!range.isRecordBatch() || (range.count() == 1 && !range.isPartOfBatch())) {
             return Optional.of(OffsetResult.of(range.baseOffset(), range.maxRecordTimeMillis()));
         }
         Optional<MessageEntry> entry =

@@ -1,27 +1,24 @@
 package io.argosy.broker.leader.history;
 
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.command.MessagePayload;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
-import io.argosy.broker.state.queue.RangeRecordCursor;
 import io.argosy.broker.state.topic.TopicView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 
 /**
  * Compacts one topic up to a log index. A round maps the keys of the messages that are not compacted yet, and then rewrites the
@@ -29,6 +26,14 @@ import java.util.function.Function;
  * commit records the pass as finished, so an interrupted pass starts again. Runs on the thread of its {@link JobSteps}.
  */
 final class CompactionPass {
+
+    /** Each round has the first three phases. Rewriting the log takes space, which only the next trim frees. */
+    enum Phase {
+        MAPPING_KEYS,
+        REWRITING_FILES,
+        REWRITING_LOG,
+        FINISHED
+    }
 
     /** Fits into one run of the {@link PayloadSorter}, so that mapping writes no temporary file. */
     private static final long MAPPED_BYTES_PER_STEP = 8 << 20;
@@ -45,11 +50,10 @@ final class CompactionPass {
     private final BooleanSupplier isCurrent;
     private final long startMillis;
     private boolean leavesTombstones;
-    private boolean finished;
 
     // The progress of the current round.
     private long[] unmappedOffsets;
-    private boolean mapped;
+    private Phase phase = Phase.MAPPING_KEYS;
     private final Set<Long> doneFileIds = new HashSet<>();
 
     CompactionPass(
@@ -87,7 +91,11 @@ final class CompactionPass {
     }
 
     boolean isFinished() {
-        return finished;
+        return phase == Phase.FINISHED;
+    }
+
+    Phase phase() {
+        return phase;
     }
 
     private CompactionProgress progress() {
@@ -96,12 +104,13 @@ final class CompactionPass {
 
     /** Reads or rewrites about the given number of bytes. */
     CompletableFuture<Void> runStep(long bytesMax) throws IOException {
-        if (!mapped) {
+        if (phase == Phase.MAPPING_KEYS) {
             return mapKeys(bytesMax);
         }
         // Files come first, because rewriting them frees space.
         var selector = new RangeSelector(queues);
         List<HistoryFile> files = nextFiles(Math.min(bytesMax, HistoryFileWriter.FILE_BYTES_MAX));
+        phase = files.isEmpty() ? Phase.REWRITING_LOG : Phase.REWRITING_FILES;
         if (!files.isEmpty()) {
             return rewrite(selector.fromFiles(state.topics(), files).ranges(), files, progress());
         }
@@ -113,11 +122,11 @@ final class CompactionPass {
         }
         if (map.startNextRound()) {
             unmappedOffsets = dirty.firstOffsets().clone();
-            mapped = false;
+            phase = Phase.MAPPING_KEYS;
             doneFileIds.clear();
             return mapKeys(bytesMax);
         }
-        return rewrite(List.of(), List.of(), finalProgress()).thenRun(() -> finished = true);
+        return rewrite(List.of(), List.of(), finalProgress()).thenRun(() -> phase = Phase.FINISHED);
     }
 
     private CompletableFuture<Void> mapKeys(long bytesLeft) throws IOException {
@@ -132,19 +141,18 @@ final class CompactionPass {
             for (int i = 0; i < part.ranges().size(); i++) {
                 SelectedRange next = part.ranges().get(i);
                 if (!next.range().isGap() && !queues.isAborted(topic.topicId(), next.queueId(), next.range())) {
-                    RangeRecordCursor cursor =
-                            MessageEntry.of(payloads.payloadAt(i)).records(next.range());
-                    while (cursor.next()) {
-                        ByteBuffer key = cursor.record().key();
+                    new OpenedRow(new JobRow(next, payloads.payloadAt(i))).forEachRecord((record, offset) -> {
+                        ByteBuffer key = record.key();
                         if (key != null) {
-                            map.put(map.keyOf(next.queueId(), key), cursor.offset());
+                            map.put(map.keyOf(next.queueId(), key), offset);
                         }
-                    }
+                    });
                 }
                 unmappedOffsets[next.queueId()] = next.range().endOffset();
             }
         }
-        mapped = part.upToIndex() == dirty.endIndex();
+        boolean mapped = part.upToIndex() == dirty.endIndex();
+        phase = mapped ? Phase.REWRITING_FILES : Phase.MAPPING_KEYS;
         return mapped || bytesLeft <= MAPPED_BYTES_PER_STEP
                 ? CompletableFuture.completedFuture(null)
                 : steps.runAfter(0, () -> mapKeys(bytesLeft - MAPPED_BYTES_PER_STEP));
@@ -155,7 +163,12 @@ final class CompactionPass {
         List<HistoryFile> files = new ArrayList<>();
         long bytes = 0;
         for (HistoryFile file : state.history().manifest().filesIn(HistoryFile.State.LIVE)) {
-            if (bytes < bytesMax && doneFileIds.add(file.id()) && hasCoveredMessages(file)) {
+            if (doneFileIds.contains(file.id()) || !hasCoveredMessages(file)) {
+                doneFileIds.add(file.id());
+            } else if (!files.isEmpty() && bytes + file.name().sizeBytes() > bytesMax) {
+                break;
+            } else {
+                doneFileIds.add(file.id());
                 files.add(file);
                 bytes += file.name().sizeBytes();
             }
@@ -194,41 +207,20 @@ final class CompactionPass {
                                     selected.with(range.toAlwaysAborted()),
                                     MessageEntry.SKIPPED.slice(range, topic.name())));
         }
-        MessageEntry entry = MessageEntry.of(row.payload());
-        BitSet removed = new BitSet();
-        for (RangeRecordCursor cursor = entry.records(range); cursor.next() && cursor.offset() < newestOffset; ) {
-            ByteBuffer bytes = cursor.record().key();
+        var opened = new OpenedRow(row);
+        opened.forEachRecord((record, offset) -> {
+            ByteBuffer bytes = record.key();
             KeyOffsetMap.Key key = bytes == null ? null : map.keyOf(selected.queueId(), bytes);
-            if (key != null && map.covers(key)) {
-                long offset = cursor.offset();
-                boolean isTombstone = cursor.record().valueBytes() < 0;
-                boolean isRemoved = map.get(key) > offset || (isTombstone && range.logIndex() <= expiredTombstoneIndex);
-                removed.set((int) (offset - range.baseOffset()), isRemoved);
-                leavesTombstones |= isTombstone && !isRemoved;
+            if (key != null && map.covers(key) && offset < newestOffset) {
+                boolean isTombstone = record.valueBytes() < 0;
+                if (map.get(key) > offset || (isTombstone && range.logIndex() <= expiredTombstoneIndex)) {
+                    opened.remove(offset);
+                } else {
+                    leavesTombstones |= isTombstone;
+                }
             }
-        }
-        return removed.isEmpty() ? List.of(row) : split(selected, entry, removed);
-    }
-
-    private List<JobRow> split(SelectedRange selected, MessageEntry entry, BitSet removed) {
-        ConsecutiveMessageRange range = selected.range();
-        if (removed.cardinality() == range.count()) {
-            return List.of(JobRow.ofGap(selected.with(range.toGap())));
-        }
-        Function<ConsecutiveMessageRange, MessagePayload> slicer = entry.slicer(topic.name());
-        List<JobRow> rows = new ArrayList<>();
-        for (int first = 0, end; first < range.count(); first = end) {
-            end = removed.get(first) ? removed.nextClearBit(first) : removed.nextSetBit(first);
-            end = end < 0 ? range.count() : end;
-            ConsecutiveMessageRange part = range.subRange(range.baseOffset() + first, range.baseOffset() + end);
-            if (removed.get(first)) {
-                rows.add(JobRow.ofGap(selected.with(part.toGap())));
-            } else {
-                MessagePayload payload = slicer.apply(part);
-                rows.add(new JobRow(selected.with(part.toWholeRange(MessageEntry.of(payload))), payload));
-            }
-        }
-        return rows;
+        });
+        return opened.remainder(state.features().isOn(Feature.SPARSE_BATCHES));
     }
 
     /** Tombstones that already wait keep their time. Otherwise frequent passes would postpone their removal forever. */

@@ -9,8 +9,8 @@ import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
-import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.MessageHashes;
+import io.argosy.broker.state.queue.SparsePayload;
 import io.argosy.broker.state.records.DecompressionBuffer;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -193,7 +193,7 @@ public final class HistoryJob {
                 }
                 writer.add(next.topic().topicId(), next.queueId(), next.range(), row.payload());
                 if (!row.isGap()) {
-                    MessageHashes.forEach(MessageEntry.of(row.payload()), decompressed, writer::addSearchHash);
+                    MessageHashes.forEach(SparsePayload.batchOf(row.payload()), decompressed, writer::addSearchHash);
                 }
                 rows.remove();
             }

@@ -101,7 +101,7 @@ public final class RangeSelector {
         int topicId = topic.topicId();
         for (int id = 0; id < offsets.length; id++) {
             int queueId = id;
-            queues.visitRanges(
+            queues.visitStoredRanges(
                     topicId,
                     queueId,
                     Math.max(offsets[queueId], queues.minOffset(topicId, queueId)),
@@ -161,7 +161,7 @@ public final class RangeSelector {
         for (HistoryExtent extent : extents) {
             long from = Math.max(extent.firstOffset(), queues.minOffset(extent.topicId(), extent.queueId()));
             topics.topicIncludingDeleted(extent.topicId())
-                    .ifPresent(topic -> queues.visitRanges(
+                    .ifPresent(topic -> queues.visitStoredRanges(
                             extent.topicId(),
                             extent.queueId(),
                             from,

@@ -9,8 +9,13 @@ public record SelectedRange(TopicView topic, int queueId, ConsecutiveMessageRang
     /** Messages from before feature level 16 have no size, and count with this one. */
     private static final int UNKNOWN_MESSAGE_BYTES = 1024;
 
+    /** A key's part of the search filter, rounded up. It can exceed the size of a small compressed record. */
+    private static final int FILTER_BYTES_PER_KEY = 2;
+
     long estimatedBytes() {
-        return range.hasSize() ? range.sizeBytes() : (long) UNKNOWN_MESSAGE_BYTES * range.count();
+        int messages = range.isGap() ? 0 : range.storedCount();
+        return (range.hasSize() ? range.storedBytes() : (long) UNKNOWN_MESSAGE_BYTES * messages)
+                + (topic.isCompacted() ? FILTER_BYTES_PER_KEY * messages : 0);
     }
 
     SelectedRange with(ConsecutiveMessageRange other) {

@@ -5,7 +5,7 @@
  *
  * <p>A retained message is in a live file if its log index is at most the <i>moved index</i>, and otherwise in the log.
  * Compaction (docs/adr/0087) gives its topic a moved index of its own, and replaces messages by <i>gap</i> rows, so that extents still
- * cover every offset.
+ * cover every offset. From feature level 22 on, a batch that loses only some messages becomes one <i>sparse</i> row with all its offsets.
  *
  * <pre>
  * from     to       command       condition
@@ -25,6 +25,15 @@
  *          length (4) and CRC-32C (4); then the index ranges, encoded as in a row of the queue index.
  *          A gap has no messages and no data, and the number of its offsets in place of the CRC-32C
  * filter   a Bloom filter of the message IDs and keys, and its CRC-32C (4)
+ * </pre>
+ *
+ * <p>A sparse row counts its offsets in place of its messages, and differs in two more parts:
+ *
+ * <pre>
+ * data   0xff (1), Kafka's code of the producer's codec (1), survivors (2), size of the command (4), and a Zstandard frame of the
+ *        command. The command is an uncompressed batch of the survivors, numbered consecutively from the row's first message
+ * range  7 (1), size up to the end of the runs (4), size of the data (4), offsets (2), runs; then the range of the survivors.
+ *        The runs are the numbers of removed and of surviving messages in turn, each below 255 (1), or 255 (1) and the number (2)
  * </pre>
  *
  * <p>The commands, after the common header:

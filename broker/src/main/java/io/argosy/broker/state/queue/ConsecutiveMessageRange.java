@@ -8,7 +8,12 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A range of messages that are consecutive both in a queue and in one log entry. Immutable.
@@ -42,6 +47,9 @@ import java.util.Optional;
  *
  * <p>A <i>gap</i> stands for messages that compaction has removed, and occurs only in history files. It has the log index and times
  * of the last of them, its count in place of {@code firstOrdinal} and {@code count}, and their size in 8 bytes.
+ *
+ * <p>A <i>sparse</i> range, which also occurs only in history files, has {@link Survivors} before these fields. Its stored count, hashes
+ * and times to live are those of the survivors. Only jobs see it: readers get its runs and gaps as ranges of their own.
  *
  * <p>The <i>record time</i> of a Kafka record is set by its producer, and need not increase. That of any other message
  * is its store time. Such messages store {@code recordTimes} only if an earlier record of the queue has a later time.
@@ -87,6 +95,10 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     private final int skippedLeadingMessages;
     private final int count;
     private final boolean aborted;
+    private final @Nullable Survivors survivors;
+
+    /** The sparse range of which this one is a run. */
+    private final @Nullable ConsecutiveMessageRange parent;
 
     private ConsecutiveMessageRange(
             long baseOffset,
@@ -94,7 +106,11 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
             byte[] encodedRow,
             int skippedLeadingMessages,
             int count,
-            boolean aborted) {
+            boolean aborted,
+            @Nullable Survivors survivors,
+            @Nullable ConsecutiveMessageRange parent) {
+        this.survivors = survivors;
+        this.parent = parent;
         this.aborted = aborted;
         this.baseOffset = baseOffset;
         this.queueBytesBeforeBaseOffset = queueBytesBeforeBaseOffset;
@@ -228,7 +244,14 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     ConsecutiveMessageRange asAborted() {
         return new ConsecutiveMessageRange(
-                baseOffset, queueBytesBeforeBaseOffset, encodedRow, skippedLeadingMessages, count, true);
+                baseOffset,
+                queueBytesBeforeBaseOffset,
+                encodedRow,
+                skippedLeadingMessages,
+                count,
+                true,
+                survivors,
+                parent);
     }
 
     /** Returns a result of {@link #encodeMultiQueuePart} in the form that begins a row. */
@@ -245,27 +268,108 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
 
     /** Returns a whole range with only the messages of this one, which compaction has copied into the given batch. */
     public ConsecutiveMessageRange toWholeRange(MessageEntry batch) {
+        return decode(baseOffset(), cumulativeBytesAtStart(), encodeCopy(count, i -> i, batchTimeOf(batch)));
+    }
+
+    /** Returns a sparse range with the offsets of this whole one, and with its stored messages of the given indexes, which form the batch. */
+    public ConsecutiveMessageRange toSparseRange(int[] indexes, MessageEntry batch, int payloadBytes) {
+        int[] positions = positions();
+        var kept = Survivors.of(Arrays.stream(indexes).map(i -> positions[i]).toArray(), count, payloadBytes);
+        byte[] range = encodeCopy(indexes.length, i -> indexes[i], batchTimeOf(batch));
+        return create(baseOffset, queueBytesBeforeBaseOffset, range, kept, null);
+    }
+
+    private static long batchTimeOf(MessageEntry batch) {
+        return batch.recordBatch().map(RecordBatch::maxTimestampMillis).orElse(NO_BATCH_TIME);
+    }
+
+    /** @param indexOf for each message of the copy, its index in this range */
+    private byte[] encodeCopy(int messages, IntUnaryOperator indexOf, long batchTimeMillis) {
         int first = firstOrdinal();
         byte[] range = encode(
                 logIndex(),
                 first,
-                count,
+                messages,
                 timestampMillis(),
-                ordinal -> tagHash(ordinal - first),
-                ordinal -> messageGroupHash(ordinal - first),
+                ordinal -> tagHash(indexOf.applyAsInt(ordinal - first)),
+                ordinal -> messageGroupHash(indexOf.applyAsInt(ordinal - first)),
                 (int) sizeBytes(),
                 0);
         range[0] = (byte) ((range[0] & ~VERSION_MASK) | VERSION_MULTI_QUEUE);
         if ((encodedRow[0] & HAS_RECORD_TIMES_FLAG) != 0) {
-            range = withRecordTimes(
-                    range,
-                    batch.recordBatch().map(RecordBatch::maxTimestampMillis).orElse(NO_BATCH_TIME),
-                    highestRecordTimeSoFarMillis());
+            range = withRecordTimes(range, batchTimeMillis, highestRecordTimeSoFarMillis());
         }
-        if (hasDeadlines()) {
-            range = withTtls(range, ordinal -> ttlMillis(ordinal - first));
+        return hasDeadlines() ? withTtls(range, ordinal -> ttlMillis(indexOf.applyAsInt(ordinal - first))) : range;
+    }
+
+    /**
+     * Visits this whole range as readers see it, and returns false if the visitor has. The parts of a sparse range are its runs and gaps
+     * that overlap [fromOffset, toOffset).
+     */
+    boolean visitParts(long fromOffset, long toOffset, Predicate<ConsecutiveMessageRange> visitor) {
+        if (survivors == null) {
+            return visitor.test(this);
         }
-        return decode(baseOffset(), cumulativeBytesAtStart(), range);
+        for (Survivors.Runs run = runs(); run.next() && baseOffset + run.start < toOffset; ) {
+            if (run.end > Math.max(0, fromOffset - baseOffset) && !visitor.test(partAt(run))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns this whole range or, if it is sparse, its last run or gap that starts below the offset. */
+    ConsecutiveMessageRange lastPartBelow(long offset) {
+        if (survivors == null) {
+            return this;
+        }
+        Survivors.Runs run = runs();
+        while (run.next() && baseOffset + run.end < offset) {
+            // After the last run, the cursor stays there.
+        }
+        return partAt(run);
+    }
+
+    private ConsecutiveMessageRange partAt(Survivors.Runs run) {
+        ConsecutiveMessageRange part = subRange(baseOffset + run.start, baseOffset + run.end);
+        if (run.isGap) {
+            return part.toGap();
+        }
+        int removedBefore = run.start - run.survivorsBefore;
+        byte[] range = part.encodeCopy(part.count, i -> i - removedBefore, storedRecordTime(0, NO_BATCH_TIME));
+        return create(part.baseOffset(), part.cumulativeBytesAtStart(), range, null, this);
+    }
+
+    Survivors.Runs runs() {
+        return Objects.requireNonNull(survivors).runs();
+    }
+
+    @Nullable
+    ConsecutiveMessageRange parent() {
+        return parent;
+    }
+
+    ConsecutiveMessageRange whole() {
+        return create(baseOffset, queueBytesBeforeBaseOffset, encodedRow, survivors, parent);
+    }
+
+    /** Returns the distance of each stored message of this whole range from its base offset. */
+    public int[] positions() {
+        return survivors == null ? IntStream.range(0, count).toArray() : survivors.positions();
+    }
+
+    /** Returns the number of messages of the whole range. A sparse range has more offsets. */
+    public int storedCount() {
+        return wholeCount(encodedRow);
+    }
+
+    private int offsetCount() {
+        return survivors == null ? storedCount() : survivors.offsetCount();
+    }
+
+    /** Like {@link #sizeBytes}, but for a sparse range the size of its data in the file. */
+    public long storedBytes() {
+        return survivors == null ? sizeBytes() : survivors.payloadBytes();
     }
 
     /** Returns the gap that replaces these messages. */
@@ -312,8 +416,9 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
     /** Returns whether the row holds exactly the whole range from which this one was taken. */
     boolean isStoredIn(MessageRow row) {
         return row.firstOffset() == baseOffset
-                && row.endOffset() == baseOffset + wholeCount(encodedRow)
-                && row.payload().sizeBytes() > 0;
+                && row.endOffset() == baseOffset + offsetCount()
+                && row.payload().sizeBytes() > 0
+                && SparsePayload.survivorCount(row.payload()) == (survivors == null ? 0 : storedCount());
     }
 
     /** The range must be whole. */
@@ -322,7 +427,13 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         boolean hasBytesBefore = (encodedRow[0] & HAS_BYTES_BEFORE_FLAG) != 0;
         byte[] range = Arrays.copyOf(encodedRow, encodedRow.length - (hasBytesBefore ? Long.BYTES : 0));
         range[0] &= ~HAS_BYTES_BEFORE_FLAG;
-        return beginsRow ? withBytesBefore(range, queueBytesBeforeBaseOffset) : range;
+        range = beginsRow ? withBytesBefore(range, queueBytesBeforeBaseOffset) : range;
+        return survivors == null
+                ? range
+                : ByteBuffer.allocate(survivors.encoded().limit() + range.length)
+                        .put(survivors.encoded().duplicate())
+                        .put(range)
+                        .array();
     }
 
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
@@ -388,11 +499,22 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
      * @param previousEndBytes the {@link #cumulativeBytesAtEnd} of the previous range in the row; 0 for the first range
      */
     static ConsecutiveMessageRange decode(long baseOffset, long previousEndBytes, byte[] value) {
+        return create(baseOffset, previousEndBytes, value, null, null);
+    }
+
+    /** Like {@link #decode}, also for a sparse range or one of its runs. */
+    static ConsecutiveMessageRange create(
+            long baseOffset,
+            long previousEndBytes,
+            byte[] value,
+            @Nullable Survivors survivors,
+            @Nullable ConsecutiveMessageRange parent) {
         requireRangeAt(value, 0);
         long baseBytes = (value[0] & HAS_BYTES_BEFORE_FLAG) == 0
                 ? previousEndBytes
                 : (long) LONG_HANDLE.get(value, value.length - Long.BYTES);
-        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, wholeCount(value), false);
+        int count = survivors == null ? wholeCount(value) : survivors.offsetCount();
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, count, false, survivors, parent);
     }
 
     @Override
@@ -462,7 +584,7 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         long size = encodedRow[position] < 0
                 ? (int) INT_HANDLE.get(encodedRow, position) & Integer.MAX_VALUE
                 : (char) CHAR_HANDLE.get(encodedRow, position);
-        return queueBytesBeforeBaseOffset + size * messages / (char) CHAR_HANDLE.get(encodedRow, 12);
+        return queueBytesBeforeBaseOffset + size * messages / offsetCount();
     }
 
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
@@ -476,9 +598,9 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         return storedRecordTime(0, NO_BATCH_TIME) != NO_BATCH_TIME;
     }
 
-    /** Returns whether the whole range has earlier messages, which {@link #maxRecordTimeMillis} includes. */
-    public boolean beginsInsideBatch() {
-        return skippedLeadingMessages > 0;
+    /** Returns whether {@link #maxRecordTimeMillis} includes earlier messages, or other runs of a sparse range. */
+    public boolean isPartOfBatch() {
+        return skippedLeadingMessages > 0 || parent != null;
     }
 
     /** Returns the highest record time of the whole range. */
@@ -546,7 +668,9 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
                 encodedRow,
                 (int) (from - baseOffset),
                 (int) (to - from),
-                aborted);
+                aborted,
+                survivors,
+                parent);
     }
 
     @Override

@@ -10,7 +10,7 @@ final class ContiguousRanges implements Predicate<QueueIndexRow> {
     private long nextOffset;
     private boolean stopped;
 
-    /** @param visitor gets each whole range that overlaps [fromOffset, endOffset), and returns false to stop */
+    /** @param visitor gets each stored range that overlaps [fromOffset, endOffset), and returns false to stop */
     ContiguousRanges(long fromOffset, long endOffset, Predicate<ConsecutiveMessageRange> visitor) {
         this.nextOffset = fromOffset;
         this.endOffset = endOffset;

@@ -20,8 +20,10 @@ import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.broker.state.records.RecordBatchSlicer;
+import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchCursor;
@@ -29,6 +31,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -280,26 +283,47 @@ public final class MessageEntry {
         };
     }
 
-    /** Returns a function that copies parts of this batch into commands of their own. Ask for the parts in order. */
-    public Function<ConsecutiveMessageRange, MessagePayload> slicer(String topic) {
+    /** Copies messages of a range into commands of their own. Ask for the messages in order. */
+    @FunctionalInterface
+    public interface Slicer {
+        /** @param position the distance from the range's base offset at which the copies' ordinals and IDs begin */
+        MessagePayload copy(int[] indexes, int position);
+    }
+
+    /** @param codec the codec of the copies: none, or that of the producer */
+    public Slicer slicer(ConsecutiveMessageRange range, String topic, RecordCodec codec) {
+        int first = range.firstOrdinal() - firstOrdinal();
+        BiFunction<int[], Integer, ByteBuffer> copier;
         if (format == Format.RECORDS) {
             PublishRecords records = asRecords();
-            var slicer = new RecordBatchSlicer(records.batch());
-            return range -> new MessagePayload(
-                    records.withBatch(slicer.slice(range.firstOrdinal() - firstOrdinal(), range.count()))
-                            .encode(),
-                    range.firstOrdinal());
-        }
-        if (kind == Kind.PUBLISH_COMPACT) {
+            var slicer = new RecordBatchSlicer(records.batch(), codec);
+            copier = (indexes, position) ->
+                    records.withBatch(slicer.slice(indexes, position)).encode();
+        } else if (kind == Kind.PUBLISH_COMPACT) {
             CompactBatch batch = asCompactBatch();
             CompactBatchCursor cursor = batch.cursor();
             ByteBuffer bodies = batch.decompressBodies().orElseThrow();
-            return range -> new MessagePayload(
-                    CompactBatchBuilder.slice(
-                            batch, cursor, bodies, range.firstOrdinal() - firstOrdinal(), range.count()),
-                    range.firstOrdinal());
+            var bodyCodec = BodyCompressionCodec.valueOf(codec.name());
+            copier = (indexes, position) ->
+                    CompactBatchBuilder.slice(batch, cursor, bodies, indexes, position, bodyCodec);
+        } else {
+            IntFunction<ByteBuffer> byOrdinal = messages(topic);
+            copier = (indexes, position) -> publishCommand(
+                    Arrays.stream(indexes)
+                            .mapToObj(i -> byOrdinal.apply(firstOrdinal() + i))
+                            .toList(),
+                    i -> range.tagHash(indexes[i] - first));
         }
-        return range -> format == Format.COMPACT ? expand(range, topic, Integer.MAX_VALUE) : slicePublishBatch(range);
+        return (indexes, position) -> new MessagePayload(
+                copier.apply(Arrays.stream(indexes).map(i -> first + i).toArray(), first + position),
+                range.firstOrdinal() + position);
+    }
+
+    /** Each codec of compact batches has a Kafka codec of the same name. */
+    RecordCodec codec() {
+        return format == Format.COMPACT
+                ? RecordCodec.valueOf(asCompactBatch().codec().name())
+                : recordBatch().map(RecordBatch::codec).orElse(RecordCodec.NONE);
     }
 
     /** Returns a cursor over the records of a range of this batch. */
@@ -437,14 +461,24 @@ public final class MessageEntry {
             messages.add(message);
             bytes += message.remaining();
         }
+        return new MessagePayload(publishCommand(messages, range::tagHash), range.firstOrdinal());
+    }
+
+    private ByteBuffer publishCommand(List<ByteBuffer> messages, TagHashes tags) {
+        int bytes = messages.stream().mapToInt(ByteBuffer::remaining).sum();
         PublishBatch.Builder builder = newPublishBatch(messages.size(), bytes);
         for (int i = 0; i < messages.size(); i++) {
-            builder.add(messages.get(i), 0, messages.get(i).remaining(), range.tagHash(i));
+            builder.add(messages.get(i), 0, messages.get(i).remaining(), tags.tagHash(i));
         }
-        return new MessagePayload(builder.build().encode(), range.firstOrdinal());
+        return builder.build().encode();
     }
 
     private PublishBatch.Builder newPublishBatch(int count, int bytes) {
+        if (format == Format.INDIVIDUAL) {
+            PublishBatch batch = asPublishBatch();
+            return new PublishBatch.Builder(
+                    batch.topicId(), batch.queueId(), batch.timestampMillis(), ClientHash.NONE, count, bytes);
+        }
         if (format == Format.RECORDS) {
             PublishRecords records = asRecords();
             return new PublishBatch.Builder(

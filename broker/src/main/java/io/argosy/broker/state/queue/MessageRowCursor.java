@@ -5,6 +5,7 @@ import io.argosy.broker.state.history.MessageRow;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the messages of one response that were copied out of the log, to history files or as saved messages. It reads several
@@ -21,6 +22,7 @@ public final class MessageRowCursor {
     private List<MessageRow> rows = List.of();
     private int nextIndex;
     private long readBytes;
+    private @Nullable SplitRow split;
 
     /** @param ranges the message ranges that the response may contain, in offset order */
     public MessageRowCursor(
@@ -49,6 +51,27 @@ public final class MessageRowCursor {
      * @throws OutdatedRangeException if the range was compacted since it was located
      */
     public Optional<MessageRow> rowOf(ConsecutiveMessageRange range) {
+        ConsecutiveMessageRange sparse = range.parent();
+        if (sparse == null) {
+            return storedRowOf(range);
+        }
+        long key = SplitRow.cacheKey(sparse);
+        if (split == null || !split.isOf(sparse)) {
+            split = queues.splitRows().get(key).filter(row -> row.isOf(sparse)).orElse(null);
+        }
+        if (split == null) {
+            Optional<MessageRow> row = storedRowOf(sparse);
+            if (row.isEmpty() || !sparse.isStoredIn(row.get())) {
+                return row; // The messages are deleted or lost.
+            }
+            split = new SplitRow(sparse, row.get().payload());
+            queues.splitRows().remove(key);
+            queues.splitRows().put(key, split);
+        }
+        return Optional.of(split.rowOf(topicId, queueId, range));
+    }
+
+    private Optional<MessageRow> storedRowOf(ConsecutiveMessageRange range) {
         Optional<MessageRow> row = rowAtStartOf(range);
         if (row.isPresent() && isOutdated(range, row.get())) {
             throw new OutdatedRangeException(range);
@@ -58,8 +81,8 @@ public final class MessageRowCursor {
 
     boolean isOutdated(ConsecutiveMessageRange range, MessageRow row) {
         ByteBuffer bytes = row.payload().bytes();
-        return !range.isStoredIn(row)
-                && queues.hasGaps(topicId)
+        return queues.hasGaps(topicId)
+                && !range.isStoredIn(row)
                 && !(bytes.hasRemaining() && MarkLost.isEncodedIn(bytes));
     }
 

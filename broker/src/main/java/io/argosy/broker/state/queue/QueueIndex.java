@@ -15,6 +15,7 @@ import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.history.StartOffsets;
 import io.argosy.broker.state.saved.SavedMessageTable;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -61,6 +62,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final HistoryTable history;
     private final MovedIndexRows movedRows;
     private final HistoryUsage historyUsage;
+    private final LogIndexLruCache<SplitRow> splitRows = SplitRow.newCache();
     private final TransactionalRanges transactions;
     private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
     private final TopicLogBytes logBytes;
@@ -204,6 +206,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return movedRows.files();
     }
 
+    LogIndexLruCache<SplitRow> splitRows() {
+        return splitRows;
+    }
+
     public HistoryUsage historyUsage() {
         return historyUsage;
     }
@@ -238,6 +244,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * ranges that are deleted, and fails as {@link #locate} does.
      */
     public void visitRanges(
+            int topicId, int queueId, long fromOffset, long toOffset, Predicate<ConsecutiveMessageRange> visitor) {
+        visitStoredRanges(
+                topicId, queueId, fromOffset, toOffset, range -> range.visitParts(fromOffset, toOffset, visitor));
+    }
+
+    /** Like {@link #visitRanges}, but does not split sparse ranges. */
+    public void visitStoredRanges(
             int topicId, int queueId, long fromOffset, long toOffset, Predicate<ConsecutiveMessageRange> visitor) {
         visitRemainingRanges(topicId, queueId, new ContiguousRanges(fromOffset, toOffset, visitor));
     }
@@ -615,6 +628,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         reader = new QueueIndexReader(store, appender.buffer(), movedRows);
         TrimPoint stored = TrimPoint.load(source, trim.generation() + 1);
         offsets.clear();
+        splitRows.clear();
         trim = stored;
         appliedTrim = stored;
     }

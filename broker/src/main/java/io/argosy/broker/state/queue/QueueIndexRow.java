@@ -37,18 +37,22 @@ record QueueIndexRow(long baseOffset, byte[] value) {
 
     /** Returns the last message range that starts below the offset, which must exceed the row's first offset. */
     ConsecutiveMessageRange lastRangeBelow(long offset) {
-        return decodeWhile(range -> range.endOffset() < offset);
+        return decodeWhile(range -> range.endOffset() < offset).lastPartBelow(offset);
     }
 
-    /** Visits the ranges in order until the visitor returns false, and returns the last one visited. */
+    /** Visits the stored ranges in order until the visitor returns false, and returns the last one visited. */
     ConsecutiveMessageRange decodeWhile(Predicate<ConsecutiveMessageRange> visitor) {
         long offset = baseOffset;
         long bytes = 0;
         for (int position = 0; ; ) {
-            int end = position + ConsecutiveMessageRange.encodedBytes(value, position);
-            boolean isOnly = position == 0 && end == value.length;
-            ConsecutiveMessageRange range = ConsecutiveMessageRange.decode(
-                    offset, bytes, isOnly ? value : Arrays.copyOfRange(value, position, end));
+            int start = position + Survivors.encodedBytes(value, position);
+            int end = start + ConsecutiveMessageRange.encodedBytes(value, start);
+            boolean isOnly = start == 0 && end == value.length;
+            Survivors survivors = start == position
+                    ? null
+                    : new Survivors(ByteBuffer.wrap(Arrays.copyOfRange(value, position, start)));
+            ConsecutiveMessageRange range = ConsecutiveMessageRange.create(
+                    offset, bytes, isOnly ? value : Arrays.copyOfRange(value, start, end), survivors, null);
             if (!visitor.test(range) || end >= value.length) {
                 return range;
             }

@@ -25,7 +25,7 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
         long to = messagesMax > 0 ? offsets.to() : from;
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
         var aborts = new AbortLookup(index, topicId, queueId);
-        var visitor = new ContiguousRanges(from, to, new Predicate<>() {
+        Predicate<ConsecutiveMessageRange> collector = new Predicate<>() {
             private long messagesLeft = messagesMax;
             private long bytesLeft = bytesMax;
 
@@ -41,7 +41,8 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
                 bytesLeft -= part.sizeBytes();
                 return ranges.size() < rangesMax && messagesLeft > 0 && bytesLeft > 0;
             }
-        });
+        };
+        var visitor = new ContiguousRanges(from, to, range -> range.visitParts(from, to, collector));
         try {
             reader.get().visitRows(topicId, queueId, visitor);
         } catch (CorruptEntryException e) {
@@ -118,7 +119,13 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
                         ? OptionalLong.of(offset)
                         : OptionalLong.empty();
             }
-            from = located.get().endOffset();
+            ConsecutiveMessageRange sparse = located.get().parent();
+            // In a sparse range, the ordinal gives the only offset that the message can have.
+            from = sparse == null
+                    ? located.get().endOffset()
+                    : place < 0
+                            ? sparse.endOffset()
+                            : Math.min(sparse.endOffset(), located.get().baseOffset() + place);
         }
         return OptionalLong.empty();
     }

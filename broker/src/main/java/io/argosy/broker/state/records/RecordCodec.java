@@ -1,8 +1,8 @@
 package io.argosy.broker.state.records;
 
 import com.github.luben.zstd.RecyclingBufferPool;
+import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
 import io.argosy.broker.state.records.InvalidBatchException.Problem;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -39,11 +39,11 @@ public enum RecordCodec {
         this.code = code;
     }
 
-    int code() {
+    public int code() {
         return code;
     }
 
-    static RecordCodec ofCode(int code) {
+    public static RecordCodec ofCode(int code) {
         for (RecordCodec codec : VALUES) {
             if (codec.code == code) {
                 return codec;
@@ -83,18 +83,19 @@ public enum RecordCodec {
         if (this == NONE || this == SNAPPY) {
             return source;
         }
+        if (this == ZSTD) {
+            return Zstandard.encode(source);
+        }
         var target = new ByteArrayOutputStream();
         try (OutputStream stream = this == GZIP
                 ? new GZIPOutputStream(target)
-                : this == LZ4
-                        ? new LZ4FrameOutputStream(
-                                target,
-                                LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
-                                -1,
-                                LZ4Factory.safeInstance().fastCompressor(),
-                                XXHashFactory.safeInstance().hash32(),
-                                LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE)
-                        : Zstandard.encoder(target)) {
+                : new LZ4FrameOutputStream(
+                        target,
+                        LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
+                        -1,
+                        LZ4Factory.safeInstance().fastCompressor(),
+                        XXHashFactory.safeInstance().hash32(),
+                        LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE)) {
             stream.write(source.array(), source.arrayOffset() + source.position(), source.remaining());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -114,8 +115,11 @@ public enum RecordCodec {
         /** The library skips checks for a frame that fits one read, so reads have the same size as in Kafka's client. */
         private static final int READ_BYTES = 16 << 10;
 
-        static OutputStream encoder(OutputStream target) throws IOException {
-            return new ZstdOutputStreamNoFinalizer(target, RecyclingBufferPool.INSTANCE);
+        /** Unlike a stream, this call sizes its tables for the input, which is usually small. */
+        static ByteBuffer encode(ByteBuffer source) {
+            byte[] bytes = new byte[source.remaining()];
+            source.get(source.position(), bytes);
+            return ByteBuffer.wrap(Zstd.compress(bytes));
         }
 
         static void decode(ByteBuffer source, DecompressionBuffer target) throws IOException {

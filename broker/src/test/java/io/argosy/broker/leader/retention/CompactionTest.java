@@ -208,7 +208,7 @@ class CompactionTest extends HistoryFixture {
         settle();
 
         assertThat(records()).isEqualTo(expected);
-        assertThat(retainedBytes() < 10_000).isEqualTo(used != RecordCodec.NONE && used != RecordCodec.SNAPPY);
+        assertThat(retainedBytes()).isLessThan(3000);
     }
 
     /** The map of this storage limit holds 2,500 keys. The topic is several times the limit before compaction. */

@@ -133,16 +133,22 @@ public final class CompactBatchBuilder {
     }
 
     /**
-     * Copies consecutive messages of a stored batch without delivery times into a batch of their own. They keep their IDs.
+     * Copies the messages with the ascending indexes from a stored batch without delivery times into a batch of their own.
      *
      * @param cursor a cursor of the batch, at or before the first of the messages
      * @param bodies the decompressed bodies of the batch
+     * @param first the distance of the first copy's ID from the first ID of the batch
      */
     public static ByteBuffer slice(
-            CompactBatch source, CompactBatchCursor cursor, ByteBuffer bodies, int first, int count) {
+            CompactBatch source,
+            CompactBatchCursor cursor,
+            ByteBuffer bodies,
+            int[] indexes,
+            int first,
+            BodyCompressionCodec codec) {
         var part = new CompactBatchBuilder(EMPTY, source.bornHost());
         ByteBuffer bytes = source.bytes();
-        for (int i = first; i < first + count; i++) {
+        for (int i : indexes) {
             cursor.moveTo(i);
             part.add(bodies.slice(cursor.bodyPosition(), cursor.bodyLength()));
             if (source.hasAttributes()) {
@@ -160,7 +166,7 @@ public final class CompactBatchBuilder {
                 source.bornMillis(),
                 source.messageIdSeconds(),
                 source.messageIdCounter() + first);
-        ByteBuffer slice = part.seal(header, source.codec()).toByteBuffer();
+        ByteBuffer slice = part.seal(header, codec).toByteBuffer();
         CompactBatch.writeTimestampAndTopicId(
                 slice.array(), slice.arrayOffset(), source.timestampMillis(), source.topicId());
         return slice;
