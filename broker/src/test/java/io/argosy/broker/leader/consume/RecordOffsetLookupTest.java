@@ -2,8 +2,12 @@ package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.BrokerFixtures;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.RecordReader.Target;
 import io.argosy.broker.leader.retention.TrimFixture;
+import io.argosy.broker.state.command.CleanupPolicy;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.IsolationLevel;
@@ -14,7 +18,10 @@ import io.argosy.broker.state.transaction.TransactionFixture;
 import io.argosy.raft.RaftNode.NotLeaderException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -101,6 +108,36 @@ class RecordOffsetLookupTest {
                     .forEach(time -> assertThat(at(time)).isEqualTo(scan(times, start, time)));
             assertThat(find(Target.HIGHEST_TIME))
                     .isEqualTo(scan(times, start, Collections.max(times.subList(start, times.size()))));
+        }
+    }
+
+    @Test
+    void searchEqualsAScanOfTheRecordsThatCompactionLeaves() {
+        var leader = new LeaderFixture(new InMemoryStateStore());
+        leader.commit(BrokerFixtures.compactedTopic(
+                1, "orders", 2, CompactionPolicy.of(CleanupPolicy.COMPACT, 0, 0, 1, 0.5)));
+        broker = new RecordReadFixture(leader);
+        var retention = leader.retention(2_000_000, 64_000, (losses, full, then) -> then.run());
+        var random = new SplittableRandom(1);
+        List<Long> times = new ArrayList<>();
+        Map<Integer, Integer> offsetsByKey = new HashMap<>();
+        for (int pass = 0; pass < 8; pass++) {
+            var batch = TestRecordBatch.of();
+            for (int key : random.ints(20, 0, 30).toArray()) {
+                long time = random.nextLong(1, 50);
+                Optional.ofNullable(offsetsByKey.put(key, times.size())).ifPresent(removed -> times.set(removed, -1L));
+                times.add(time);
+                batch.add(time, new byte[] {(byte) key}, new byte[1]);
+            }
+            broker.publish(batch, 1, 0);
+            for (int check = 0; check < 20; check++) {
+                leader.nowMillis.addAndGet(5000);
+                leader.machine.flush();
+                retention.check();
+            }
+
+            LongStream.rangeClosed(1, 50).forEach(time -> assertThat(at(time)).isEqualTo(scan(times, 0, time)));
+            assertThat(find(Target.HIGHEST_TIME)).isEqualTo(scan(times, 0, Collections.max(times)));
         }
     }
 

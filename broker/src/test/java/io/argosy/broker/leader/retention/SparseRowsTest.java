@@ -23,6 +23,7 @@ import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
+import io.argosy.broker.state.transaction.TransactionFixture;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
@@ -324,6 +325,19 @@ class SparseRowsTest extends HistoryFixture {
         send(IntStream.of(1));
         compact();
         assertThat(messages(TOPIC)).map(StoredMessage::offset).containsExactly(3L, 4L, 5L, 6L);
+    }
+
+    @Test
+    void committedBatchShrinksOnlyByCommittedRecords() {
+        var producer = new TransactionFixture(() -> leader);
+        producer.run(true, "a1", "b1", "c1", "d1");
+        producer.run(true, "b2");
+        compact();
+        producer.run(false, "a2");
+        producer.run(true, "d2");
+        compact();
+
+        assertThat(producer.values(0)).containsExactly("a1", "c1", "b2", "d2");
     }
 
     /** Each file has about 2.5 % of the limit, so that one fits into a job and two do not. */
