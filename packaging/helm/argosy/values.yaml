@@ -59,6 +59,9 @@ broker:
     # With one load balancer per replica, {slot} is also replaced in these values.
     annotations: {}
     loadBalancerSourceRanges: []
+  # The default policy of new topics when the storage is full. Choose "refuse" for production: it rejects sends, whereas
+  # "delete-oldest" can delete unread messages. An empty value means delete-oldest.
+  whenFull: ""
   # Broker configuration keys, nested or dotted; see docs/reference/configuration.md.
   config:
     client:

@@ -65,6 +65,9 @@ A broker group with an external address also has "external": the host and port o
         "dataFolder" "/var/lib/argosy/data" "dataDir" ""
         "namesrv" (include "argosy.namesrvAddresses" (dict "root" $ "port" 8082))
         "advertisedClientAddress" (empty $external | ternary $advertised $w.address) }}
+  {{- with $w.whenFull }}
+    {{- $_ := set $managed "topic.whenFull" . }}
+  {{- end }}
   {{- $config := include "argosy.config" (dict "root" $ "ports" $ports "managed" $managed "layers" (list $.Values.broker.config $values.config)) | fromJson }}
   {{- $openTo := dig "client.openTo" "everybody" $config }}
   {{- if not (has $openTo (list "users" "this-machine" "everybody")) }}

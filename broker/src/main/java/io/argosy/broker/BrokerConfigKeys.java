@@ -6,8 +6,10 @@ import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.hosts.OwnSlotFinder;
 import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicDefaults.Toggle;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftConfig.ElectionTiming;
@@ -245,6 +247,25 @@ final class BrokerConfigKeys {
             TopicDefaults.DEFAULT.retention(),
             "Default retention period for new topics. Messages can be deleted earlier if the storage is full"
                     + " (raft.maxBytes)");
+    static final ConfigKey<FullLogPolicy> TOPIC_WHEN_FULL = ConfigKey.of(
+            "topic.whenFull",
+            ConfigValueType.oneOf(FullLogPolicy.class),
+            TopicDefaults.DEFAULT.whenFull(),
+            "Default of --when-full for new topics, except dead-letter and retry topics. With refuse, a lack of space"
+                    + " rejects sends instead of deleting unread messages. Use the same value on all replicas");
+    static final ConfigKey<Toggle> TOPIC_KAFKA_SKIP_DELETED = ConfigKey.of(
+            "topic.kafkaSkipDeleted",
+            ConfigValueType.oneOf(Toggle.class),
+            Toggle.AUTO,
+            "Whether a Kafka consumer continues with the oldest remaining record after a deletion for lack of space,"
+                    + " instead of applying auto.offset.reset. auto is true unless the cluster has run a feature level"
+                    + " below 22. Use the same value on all replicas");
+    static final ConfigKey<Toggle> TOPIC_KAFKA_MAX_MESSAGE_BYTES = ConfigKey.of(
+            "topic.kafkaMaxMessageBytes",
+            ConfigValueType.oneOf(Toggle.class),
+            Toggle.AUTO,
+            "Whether max.message.bytes in Kafka's admin requests takes effect, instead of being ignored. auto is true"
+                    + " unless the cluster has run a feature level below 22. Use the same value on all replicas");
 
     static final ConfigKey<Duration> GROUP_EXPIRY = ConfigKey.of(
             "group.expiry",
@@ -326,6 +347,9 @@ final class BrokerConfigKeys {
             TOPIC_AUTO_CREATE,
             TOPIC_QUEUES,
             TOPIC_RETENTION,
+            TOPIC_WHEN_FULL,
+            TOPIC_KAFKA_SKIP_DELETED,
+            TOPIC_KAFKA_MAX_MESSAGE_BYTES,
             GROUP_EXPIRY,
             STATE_STORE_MEMORY,
             MEMORY_BUFFERED_REQUESTS,
@@ -386,7 +410,11 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
                         new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),
                         new TopicDefaults(
-                                new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)), c.get(TOPIC_RETENTION)),
+                                new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)),
+                                c.get(TOPIC_RETENTION),
+                                c.get(TOPIC_WHEN_FULL),
+                                c.get(TOPIC_KAFKA_SKIP_DELETED),
+                                c.get(TOPIC_KAFKA_MAX_MESSAGE_BYTES)),
                         new BrokerConfig.Memory(c.get(STATE_STORE_MEMORY), c.get(MEMORY_BUFFERED_REQUESTS)),
                         c.get(REGISTRATION_HEARTBEAT),
                         c.get(GROUP_EXPIRY),

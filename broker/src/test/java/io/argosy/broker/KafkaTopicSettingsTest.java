@@ -42,12 +42,12 @@ final class KafkaTopicSettingsTest {
     private static final String POLICY = "cleanup.policy";
     private static final String COMPACT = "cleanup.policy=compact";
 
-    /** Without the settings that Argosy describes with the same default. */
+    /** Without the settings that Argosy describes. */
     private static final String KAFKA_DEFAULTS = """
             compression.gzip.level=-1 compression.lz4.level=9 compression.zstd.level=3 file.delete.delay.ms=60000
             flush.messages=9223372036854775807 flush.ms=9223372036854775807 follower.replication.throttled.replicas=
             index.interval.bytes=4096 leader.replication.throttled.replicas= local.retention.bytes=-2
-            local.retention.ms=-2 max.message.bytes=1048588 message.downconversion.enable=true
+            local.retention.ms=-2 message.downconversion.enable=true
             message.format.version=3.0-IV1 message.timestamp.after.max.ms=9223372036854775807
             message.timestamp.difference.max.ms=9223372036854775807 preallocate=false remote.log.copy.disable=false
             remote.log.delete.on.disable=false segment.bytes=1073741824 segment.index.bytes=10485760
@@ -79,6 +79,7 @@ final class KafkaTopicSettingsTest {
             Debezium, Apicurio   | retention.ms=-1 | cleanup.policy=delete retention.bytes=-1
             ksqlDB               | retention.ms=-1 | min.insync.replicas=1 unclean.leader.election.enable=false
             forced compaction    | cleanup.policy=compact max.compaction.lag.ms=1 min.cleanable.dirty.ratio=0.0 | segment.ms=1
+            mirrored topic       | max.message.bytes=1048588 | segment.ms=604800000
             tuned topic          | retention.bytes=1000000 | compression.type=lz4 max.message.bytes=10485760
             """)
     void onlySettingsThatTakeEffectAreDescribedAsTheTopicsOwn(String program, String effective, String others)

@@ -52,6 +52,7 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
+import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.SendMessageRequest;
@@ -421,8 +422,7 @@ public final class LeaderFixture {
                 proposer,
                 state.topics(),
                 new TopicAccessChecker(state.topics(), ALLOW_ALL),
-                autoCreate,
-                CreateTopic.RETENTION_DEFAULT,
+                new TopicDefaults(autoCreate, CreateTopic.RETENTION_DEFAULT),
                 TopicAutoCreateGuard.NONE,
                 () -> state.features().isOn(Feature.SETTINGS_SYNC),
                 gate,

@@ -81,7 +81,7 @@ public record ReplicatedState(
                 features::isOn);
         features.onEnable(Feature.DELETION_COUNTS, progress::restartDeletionCounts);
         queues.setExactExpiryCondition(() -> features.isOn(Feature.DELETION_COUNTS));
-        queues.beforeTruncation(progress::beforeTruncation);
+        queues.beforeDeletion(progress::beforeDeletion);
         topics.onDelete(progress::onTopicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
         topics.onTopicExtended(progress::onTopicExtendedToBrokerGroup);

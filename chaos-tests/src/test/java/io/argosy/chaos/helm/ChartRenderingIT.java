@@ -62,7 +62,7 @@ final class ChartRenderingIT {
                 .containsOnly("StatefulSet", "Service", "PodDisruptionBudget", "NetworkPolicy");
         assertThat(defaultManifests.configFile("argosy-g1"))
                 .contains("client.openTo: users")
-                .doesNotContain("bootstrap");
+                .doesNotContain("bootstrap", "whenFull");
     }
 
     @Test
@@ -298,6 +298,8 @@ final class ChartRenderingIT {
             groups: {a123456789b123456789c123456789d123456789e12345: {}} | at most 52
             groups: {g1: {recoveryPods: [0]}}                       | needs stopped: true
             groups: {g1: {stopped: true, recoveryPods: [3]}}        | ordinals below 3
+            broker: {whenFull: block}                               | whenFull
+            broker: {whenFull: refuse, config: {topic.whenFull: refuse}} | manages the configuration key topic.whenFull
             broker: {address: mq.example.com}                       | address
             broker: {address: "mq:70000"}                           | from 1 to 65535
             {broker: {address: "mq:10911"}, groups: {g2: {}}}       | each broker group needs its own

@@ -1,11 +1,16 @@
 package io.argosy.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.FileSystemDisk;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
 
 /** Gives the tests of this module the parts of a broker that are not public. */
 public final class BrokerInternals {
@@ -26,5 +31,12 @@ public final class BrokerInternals {
                 InstantSource.offset(InstantSource.system(), passed),
                 fatalErrors,
                 () -> Broker.start(config, passed, fatalErrors));
+    }
+
+    /** Proposes a command on the leader, and waits until it is applied. */
+    public static void commit(Broker leader, Command command) {
+        CompletableFuture<Outcome<Object>> outcome = new CompletableFuture<>();
+        leader.leader().proposer().propose(command, outcome::complete);
+        assertThat(outcome.join()).matches(Outcome::isDone);
     }
 }

@@ -173,6 +173,7 @@ final class ChangeRequestDecoder {
                 type,
                 ttlMillis,
                 0,
+                0,
                 CompactionSettings.getDefaultInstance(),
                 false);
     }

@@ -15,6 +15,7 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
@@ -115,12 +116,28 @@ public final class BrokerGroupCluster {
     /** Call it about twice a second, from one thread. */
     public void poll() {
         if (isActive() && !isAlone()) {
+            adoptDefaultsOfUpgradedPeers();
             BrokerGroupDirectory stored = stored();
             if (pollCount++ % POLLS_PER_SURVEY == 0
                     || stored.coordinator().isEmpty()
                     || !withLocalKnowledge(stored).equals(stored)) {
                 maintain();
             }
+        }
+    }
+
+    /** A broker group that is added to an upgraded cluster serves the same applications, so it keeps the same defaults. */
+    private void adoptDefaultsOfUpgradedPeers() {
+        if (state.features().isNewCluster()
+                && dependencies.leadership.view().isLeader()
+                && view().peers().stream()
+                        .flatMap(peer -> peer.report().stream())
+                        .anyMatch(Report::upgraded)) {
+            dependencies.proposer.propose(
+                    new RaiseFeatureLevel(
+                            dependencies.clock.millis(), state.features().current(), Optional.of(false)),
+                    outcome ->
+                            log.info("adopting the Kafka defaults of an upgraded cluster stored={}", outcome.isDone()));
         }
     }
 
@@ -311,7 +328,8 @@ public final class BrokerGroupCluster {
                                                     .collect(Collectors.toMap(
                                                             TopicView::name,
                                                             HostedTopic::of,
-                                                            (older, newer) -> newer)))),
+                                                            (older, newer) -> newer))),
+                                    !state.features().isNewCluster()),
                             dependencies.workers);
         });
     }

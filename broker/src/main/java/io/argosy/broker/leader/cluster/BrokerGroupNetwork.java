@@ -25,12 +25,25 @@ public interface BrokerGroupNetwork {
     /** The caller has the topics of {@code knownTerm} and {@code knownTopicsVersion}. */
     record Survey(UUID target, BrokerGroupDirectory directory, long knownTerm, long knownTopicsVersion) {}
 
-    /** @param topics by name; empty if the caller has them */
+    /**
+     * @param topics by name; empty if the caller has them
+     * @param upgraded whether the cluster has run a feature level below 22
+     */
     record Report(
             BrokerGroup group,
             Confirmation confirmation,
             BrokerGroupDirectory directory,
-            Optional<Map<String, HostedTopic>> topics) {}
+            Optional<Map<String, HostedTopic>> topics,
+            boolean upgraded) {
+
+        public Report(
+                BrokerGroup group,
+                Confirmation confirmation,
+                BrokerGroupDirectory directory,
+                Optional<Map<String, HostedTopic>> topics) {
+            this(group, confirmation, directory, topics, false);
+        }
+    }
 
     /** A topic in one broker group. */
     record HostedTopic(int topicId, int queueCount, boolean pinned) {

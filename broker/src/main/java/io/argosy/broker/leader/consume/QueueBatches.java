@@ -7,6 +7,7 @@ import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.raft.LogEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,6 +76,21 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
             }
             return Optional.of(new QueueBatches(batches, size, end));
         }
+    }
+
+    /**
+     * Adapts the first batches of a queue for a client whose position is before them. That client would deliver the deleted
+     * records of the first batch, and needs a marker to reach the end of an empty queue.
+     */
+    QueueBatches afterCut(Selection selection) {
+        List<FetchedRecordBatch> sent = new ArrayList<>(batches);
+        if (!sent.isEmpty()) {
+            sent.set(0, sent.get(0).withoutRecordsBefore(selection.offset));
+        } else if (selection.offset == selection.maxOffset) {
+            sent.add(new FetchedRecordBatch(endOffset - 1, endOffset, RecordBatchBuilder.skipMarker(0)));
+        }
+        return new QueueBatches(
+                sent, sent.stream().mapToInt(FetchedRecordBatch::sizeBytes).sum(), endOffset);
     }
 
     /** Returns a lower bound of the bytes that the ranges take in a response. Only stored Kafka batches have a known size. */

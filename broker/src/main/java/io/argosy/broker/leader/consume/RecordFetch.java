@@ -54,6 +54,9 @@ final class RecordFetch {
         /** The end of the messages that the request may read. */
         long readableEnd;
 
+        /** Whether reading begins at the start of the queue, because a lack of space has deleted the requested offset. */
+        boolean skipsCut;
+
         boolean paused;
         Optional<BrokerError> error = Optional.empty();
 
@@ -214,11 +217,16 @@ final class RecordFetch {
     private Optional<BrokerError> check(QueueState queue, int topicId) {
         // The offset must not be applied to a topic that was re-created during the wait.
         queue.topicId = queue.topicId == UNKNOWN ? topicId : queue.topicId;
-        // The end is read first, so that it does not exceed the reported bounds.
-        queue.readableEnd = index.readableEnd(queue.topicId, queue.id(), request.isolation());
         queue.bounds = Bounds.of(index, queue.topicId, queue.id());
+        queue.readableEnd = request.isolation() == IsolationLevel.READ_COMMITTED
+                ? queue.bounds.stableOffset()
+                : queue.bounds.maxOffset();
+        queue.skipsCut = queue.request.offset() < queue.bounds.minOffset()
+                && index.wasCutFrom(queue.topicId, queue.id(), queue.request.offset())
+                && service.skipsCutOffsets.getAsBoolean();
+        queue.nextOffset = queue.skipsCut ? queue.bounds.minOffset() : queue.request.offset();
         service.requireTopic(queue.topicId);
-        return queue.bounds.contains(queue.request.offset())
+        return queue.bounds.contains(queue.nextOffset)
                 ? Optional.empty()
                 : Optional.of(new BrokerError(ErrorCode.OFFSET_NOT_FOUND, "the offset is out of range"));
     }
@@ -331,7 +339,8 @@ final class RecordFetch {
     private Next read(QueueState queue, int position) {
         int limit = Math.max(0, Math.min(queue.request.bytesMax(), bytesMax - bytes));
         Selection selection = queue.selectNext(request.isolation(), limit, bytes == 0);
-        int readAheadBytes = readAheadSink.isPresent() ? session.readAhead.sizeBytesAt(selection) : 0;
+        int readAheadBytes =
+                readAheadSink.isPresent() && !queue.skipsCut ? session.readAhead.sizeBytesAt(selection) : 0;
         if (readAheadBytes > limit && readAheadBytes <= queue.request.bytesMax() && bytes > 0) {
             return Next.RESPONSE_FULL;
         }
@@ -357,7 +366,10 @@ final class RecordFetch {
     private Next load(QueueState queue, int position, Selection selection) {
         var ranges = selection.locate(index);
         BatchLoader.Read read = session.batches.read(queue.topicId, queue.id(), ranges, selection.bytesMax());
-        QueueBatches found = selection.load(ranges, read).orElse(null);
+        QueueBatches found = selection
+                .load(ranges, read)
+                .map(loaded -> queue.skipsCut ? loaded.afterCut(selection) : loaded)
+                .orElse(null);
         if (found == null) {
             return Next.REPEAT_ON_DISK_THREAD;
         }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ public final class RecordReadService implements RecordReader {
     final TopicAccessChecker topicAccess;
     final LeadershipView leadership;
     final MonotonicScheduler timers;
+    final BooleanSupplier skipsCutOffsets;
     private final BatchLoader loader;
     private final Supplier<CompletableFuture<Long>> quorumRound;
 
@@ -49,7 +51,8 @@ public final class RecordReadService implements RecordReader {
             TopicAccessChecker topicAccess,
             LeadershipView leadership,
             Supplier<CompletableFuture<Long>> quorumRound,
-            MonotonicScheduler timers) {
+            MonotonicScheduler timers,
+            BooleanSupplier skipsCutOffsets) {
         this.queues = queues;
         this.restorePoints = restorePoints;
         this.loader = loader;
@@ -57,6 +60,7 @@ public final class RecordReadService implements RecordReader {
         this.leadership = leadership;
         this.quorumRound = quorumRound;
         this.timers = timers;
+        this.skipsCutOffsets = skipsCutOffsets;
         leadership.onChange(
                 () -> List.copyOf(sessions).forEach(session -> session.currentFetch.ifPresent(RecordFetch::wake)));
     }

@@ -90,7 +90,7 @@ public record CompactBatchPublisher(
                 // batch's queue is checked later, when its log entry is applied.
                 MessageValidator.typeMismatch(type, open.result())
                         .filter(rejection -> type == TopicType.NORMAL)
-                        .or(() -> checkForCompaction(batch, open.result()))
+                        .or(() -> checkAgainstTopic(batch, open.result()))
                         .or(() -> checkDelay(batch, open.result()))
                         .ifPresentOrElse(
                                 completion::reject,
@@ -146,7 +146,7 @@ public record CompactBatchPublisher(
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
             // The permission to publish was already checked for the whole request.
             Optional<BrokerError> invalid = validate(payload, topic, Optional::empty)
-                    .or(() -> checkForCompaction(CompactBatch.of(payload), sharedTopic.get()));
+                    .or(() -> checkAgainstTopic(CompactBatch.of(payload), sharedTopic.get()));
             if (invalid.isPresent()) {
                 completion.reject(invalid.get());
                 return;
@@ -323,16 +323,19 @@ public record CompactBatchPublisher(
     }
 
     /** The batch must be valid. */
-    private static Optional<BrokerError> checkForCompaction(CompactBatch batch, TopicView topic) {
-        if (!topic.isCompacted()) {
+    private static Optional<BrokerError> checkAgainstTopic(CompactBatch batch, TopicView topic) {
+        if (!topic.isCompacted() && batch.bodiesBytes() <= topic.maxMessageBytes()) {
             return Optional.empty();
         }
         ProtoMessageValidator scan = new ProtoMessageValidator();
         ByteBuffer bytes = batch.bytes();
         Optional<BrokerError> rejection = Optional.empty();
         for (CompactBatchCursor cursor = batch.cursor(); rejection.isEmpty() && cursor.next(); ) {
-            scanAttributes(scan, bytes, cursor);
-            rejection = MessageValidator.checkForCompaction(scan, topic);
+            rejection = MessageValidator.checkBodySize(cursor.bodyLength(), topic);
+            if (rejection.isEmpty() && topic.isCompacted()) {
+                scanAttributes(scan, bytes, cursor);
+                rejection = MessageValidator.checkForCompaction(scan, topic);
+            }
         }
         return rejection;
     }

@@ -26,6 +26,7 @@ final class IncomingMessage {
     final ByteBuffer bytes;
     final int position;
     final int length;
+    private final int bodyLength;
     final int idPosition;
     final int idLength;
     final int tagHash;
@@ -70,6 +71,7 @@ final class IncomingMessage {
         bytes = scan.bytes();
         position = scan.messagePosition();
         length = scan.messageLength();
+        bodyLength = scan.bodyLength();
         idPosition = Math.max(scan.messageIdPosition(), 0);
         idLength = scan.messageIdLength();
         tagHash = scan.tagHash();
@@ -95,6 +97,7 @@ final class IncomingMessage {
     /** Returns an error if the topic does not accept this kind of message. */
     Optional<BrokerError> checkAgainst(TopicView topic) {
         return MessageValidator.typeMismatch(topicType, topic)
+                .or(() -> MessageValidator.checkBodySize(bodyLength, topic))
                 .or(() -> topic.isCompacted()
                         ? MessageValidator.checkForCompaction(scanAgain(), topic)
                         : Optional.empty());

@@ -78,6 +78,18 @@ final class MessageValidator {
         return reason.map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
     }
 
+    static Optional<BrokerError> checkBodySize(int bodyBytes, TopicView topic) {
+        return bodyBytes > topic.maxMessageBytes()
+                ? error(ErrorCode.MESSAGE_BODY_TOO_LARGE, tooLargeText("a body", bodyBytes, topic))
+                : Optional.empty();
+    }
+
+    static String tooLargeText(String subject, int bytes, TopicView topic) {
+        return subject + " has " + bytes + " bytes, but topic " + topic.name() + " allows at most "
+                + topic.maxMessageBytes()
+                + "; send less, or raise the limit with 'argosy topic alter --max-message-bytes'";
+    }
+
     static Optional<BrokerError> checkForCompaction(ProtoMessageValidator message, TopicView topic) {
         return MessageAttributeRules.checkForCompaction(
                         topic.name(),

@@ -15,14 +15,13 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
+import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -42,8 +41,7 @@ public final class PublishTopicResolver {
 
     private final CommandProposer proposer;
     private final TopicAccessChecker topicAccess;
-    private final AutoCreate autoCreate;
-    private final Duration retention;
+    private final TopicDefaults defaults;
     private final TopicAutoCreateGuard autoCreateGuard;
     private final BooleanSupplier mayExtendToBrokerGroup;
     private final WriteGate gate;
@@ -52,7 +50,6 @@ public final class PublishTopicResolver {
     private final LongAdder lookups = new LongAdder();
 
     /**
-     * @param retention the retention period of auto-created topics
      * @param autoCreateGuard checks that no other broker group already hosts the topic
      * @param mayExtendToBrokerGroup whether the feature level allows a {@link ExtendTopicToBrokerGroup} command
      */
@@ -60,16 +57,14 @@ public final class PublishTopicResolver {
             CommandProposer proposer,
             TopicTable topics,
             TopicAccessChecker topicAccess,
-            AutoCreate autoCreate,
-            Duration retention,
+            TopicDefaults defaults,
             TopicAutoCreateGuard autoCreateGuard,
             BooleanSupplier mayExtendToBrokerGroup,
             WriteGate gate,
             InstantSource clock) {
         this.proposer = proposer;
         this.topicAccess = topicAccess;
-        this.autoCreate = autoCreate;
-        this.retention = retention;
+        this.defaults = defaults;
         this.autoCreateGuard = autoCreateGuard;
         this.mayExtendToBrokerGroup = mayExtendToBrokerGroup;
         this.gate = gate;
@@ -134,7 +129,13 @@ public final class PublishTopicResolver {
             BooleanSupplier hasOnlyTombstones,
             Consumer<Outcome<TopicView>> listener) {
         int queuesMax = type == TopicType.PRIORITY ? TopicLimits.PRIORITY_LEVELS_MAX : Integer.MAX_VALUE;
-        resolve(caller, name, type, Math.min(autoCreate.queueCount(), queuesMax), hasOnlyTombstones, listener);
+        resolve(
+                caller,
+                name,
+                type,
+                Math.min(defaults.autoCreate().queueCount(), queuesMax),
+                hasOnlyTombstones,
+                listener);
     }
 
     /** @param queueCount the number of queues if the topic is auto-created */
@@ -163,7 +164,7 @@ public final class PublishTopicResolver {
         } else if (ResourceNames.isRetryTopic(name)) {
             // Retry topics are local to each broker group, and take the delayed copies that other types reject.
             create(caller, name, 1, TopicType.NORMAL, listener);
-        } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
+        } else if (defaults.autoCreate().enabled() && ResourceNames.creatableBySend(name)) {
             autoCreateGuard.checkTopicCreation(name, reason -> {
                 if (reason.isPresent()) {
                     listener.accept(new Outcome.Rejected<>(new BrokerError(
@@ -201,11 +202,12 @@ public final class PublishTopicResolver {
                 .map(group -> new Subscriber(group, false, List.of()))
                 .toList();
         if (readers.isEmpty() || type != TopicType.NORMAL || !mayExtendToBrokerGroup.getAsBoolean()) {
-            return new CreateTopic(clock.millis(), name, queueCount, retention, FullLogPolicy.DELETE_OLDEST, type);
+            return new CreateTopic(
+                    clock.millis(), name, queueCount, defaults.retention(), defaults.whenFullOf(name), type);
         }
         TopicSettings settings = new TopicSettings(
-                Optional.of(FullLogPolicy.DELETE_OLDEST),
-                Optional.of(retention),
+                Optional.of(defaults.whenFullOf(name)),
+                Optional.of(defaults.retention()),
                 Optional.empty(),
                 Optional.of(TopicPermission.READ_WRITE),
                 OptionalInt.of(queueCount),
@@ -215,6 +217,11 @@ public final class PublishTopicResolver {
 
     private void create(
             Caller caller, String name, int queueCount, TopicType type, Consumer<Outcome<TopicView>> listener) {
+        if (defaults.whenFullOf(name) == FullLogPolicy.REFUSE && !mayExtendToBrokerGroup.getAsBoolean()) {
+            listener.accept(
+                    new Outcome.Busy<>("topic.whenFull needs a higher feature level; see 'argosy raft features'"));
+            return;
+        }
         Optional<BrokerError> overQuota = topicAccess.reserveQuota(caller::identity, Resource.TOPIC, name);
         // Consumers depend on their retry topic, so the quota on queues never rejects it.
         if (overQuota.isEmpty() && !ResourceNames.isRetryTopic(name)) {

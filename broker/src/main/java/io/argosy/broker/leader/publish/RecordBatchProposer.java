@@ -149,6 +149,11 @@ public record RecordBatchProposer(
 
         private void add(
                 TopicView to, ByteBuffer bytes, boolean restartsSequence, int queueId, Completion<Result> completion) {
+            if (bytes.remaining() > to.maxMessageBytes()) {
+                completion.reject(
+                        ErrorCode.PAYLOAD_TOO_LARGE, MessageValidator.tooLargeText("the batch", bytes.remaining(), to));
+                return;
+            }
             long decompressedBefore = decompressedBytes();
             RecordBatch batch;
             try {

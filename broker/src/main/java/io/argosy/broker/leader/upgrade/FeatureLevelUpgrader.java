@@ -270,7 +270,11 @@ public final class FeatureLevelUpgrader {
             proposedLevel = 0; // Retry at the next check.
             return;
         }
-        proposer.propose(new RaiseFeatureLevel(clock.millis(), next), outcome -> {
+        boolean isNew = level.current() == Feature.LEVEL_FIRST
+                && next >= Feature.SPACE_CUTS.level()
+                && !brokerGroupHasData.getAsBoolean();
+        var command = new RaiseFeatureLevel(clock.millis(), next, isNew ? Optional.of(true) : Optional.empty());
+        proposer.propose(command, outcome -> {
             proposedLevel = 0;
             if (outcome.isDone()) {
                 log.info("feature level raised; older versions can no longer open this data level={}", next);

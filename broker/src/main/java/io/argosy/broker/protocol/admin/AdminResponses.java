@@ -123,6 +123,7 @@ public final class AdminResponses {
                 .setChangedMillis(topic.changedMillis())
                 .setReserveBytes(topic.reserveBytes())
                 .setTtlMillis(topic.defaultTtlMillis())
+                .setMaxMessageBytes(topic.messagePolicy().maxBytes().orElse(0))
                 .setDedupWindowMillis(topic.dedupWindow().toMillis())
                 .setPinned(topic.pinned())
                 .setCompaction(TopicProtoConverter.toProto(topic.compaction()))

@@ -56,6 +56,7 @@ final class BrokerGroupRpcCodec {
                 .setStatus(AdminResponses.OK)
                 .setDirectory(ByteString.copyFrom(
                         new MergeDirectory(0, group.groupUuid().orElseThrow(), report.directory()).encode()))
+                .setNewCluster(!report.upgraded())
                 .addAllOfflineReplicaIds(confirmation.offlineReplicaIds());
         GroupRoutes.Builder routes = response.getGroupBuilder()
                 .setName(group.name())
@@ -182,7 +183,8 @@ final class BrokerGroupRpcCodec {
                         routes.getTopicsVersion(),
                         response.getOfflineReplicaIdsList()),
                 command.directory(),
-                routes.getSameTopics() ? Optional.empty() : Optional.of(topics));
+                routes.getSameTopics() ? Optional.empty() : Optional.of(topics),
+                !response.getNewCluster());
     }
 
     static ForwardedBatch decode(ForwardOffsetsRequest request) {

@@ -155,6 +155,7 @@ final class ChangeSimulation {
                         .setCompaction(request.getLike().getCompaction())
                         .setTypeValue(request.getLike().getTypeValue())
                         .setTtlMillis(request.getLike().getTtlMillis())
+                        .setMaxMessageBytes(request.getLike().getMaxMessageBytes())
                         .setDedupWindowMillis(request.getLike().getDedupWindowMillis())
                         .build(),
                 request.getReadersList().stream()
@@ -176,7 +177,7 @@ final class ChangeSimulation {
         long bytes = request.hasReserveBytes() ? request.getReserveBytes() : currentBytes;
         FullLogPolicy whenFull = TopicProtoConverter.toFullLogPolicy(request.getWhenFull())
                 .or(() -> current.map(TopicView::whenFull))
-                .orElse(FullLogPolicy.DELETE_OLDEST);
+                .orElse(dependencies.leader().topicDefaults().whenFullOf(name));
         Optional<TopicView> changed = current.map(topic -> topic.withStorageSettings(queueCount, whenFull, bytes)
                 .withCompaction(TopicProtoConverter.toCompactionPolicy(request.getCompaction()))
                 .withRetention(

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BootstrapRequest;
@@ -128,6 +130,10 @@ final class ReplicaAdminHandler {
         UnreadMessageReport.addTo(response, dependencies.leader());
         dependencies.replicaStatusContributor().accept(response);
         featureLevelHandler.addFeatureLevelsTo(response);
+        TopicDefaults defaults = dependencies.leader().topicDefaults();
+        FeatureLevel level = dependencies.state().features();
+        response.setKafkaSkipDeleted(defaults.skipsCutOffsets(level))
+                .setKafkaMaxMessageBytes(defaults.appliesMaxMessageBytes(level));
         call.respond(response.build());
     }
 

@@ -43,6 +43,7 @@ import io.argosy.proto.v1.QueueInfo;
 import io.argosy.proto.v1.SpreadTopicRequest;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicSpace;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
@@ -66,6 +67,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     private static final int EXTEND_GROUP_QUEUE_PAIRS_MAX = 200_000;
 
     private static final int EXTEND_REQUEST_BYTES_MAX = 1 << 20;
+
+    private static final Duration RECENT_LOSS_PERIOD = Duration.ofDays(1);
 
     static final AdminStatus TOO_MANY_QUEUES = AdminResponses.failedPrecondition(
             "the broker group has reached its maximum number of queues: delete unused topics, or use"
@@ -102,8 +105,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         Duration retention = request.getRetentionMillis() == 0
                 ? dependencies.leader().topicDefaults().retention()
                 : Duration.ofMillis(request.getRetentionMillis());
+        FullLogPolicy byDefault = dependencies.leader().topicDefaults().whenFullOf(request.getName());
         FullLogPolicy whenFull =
-                TopicProtoConverter.toFullLogPolicy(request.getWhenFull()).orElse(FullLogPolicy.DELETE_OLDEST);
+                TopicProtoConverter.toFullLogPolicy(request.getWhenFull()).orElse(byDefault);
         if (whenFull != FullLogPolicy.DELETE_OLDEST && call.rejectIfDisabled(Feature.SETTINGS)) {
             return;
         }
@@ -113,8 +117,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         Optional<String> problem =
                 ResourceNames.topicNameError(request.getName()).or(() -> TopicLimits.validate(queueCount, retention));
-        MessagePolicy policy =
-                TopicProtoConverter.toMessagePolicy(request.getTtlMillis(), request.getDedupWindowMillis());
+        MessagePolicy policy = TopicProtoConverter.toMessagePolicy(
+                request.getTtlMillis(), request.getDedupWindowMillis(), request.getMaxMessageBytes());
         CompactionPolicy compaction =
                 TopicProtoConverter.toCompactionPolicy(request.getCompaction()).withoutDefaults();
         var retained = new TopicRetentionChange(retention.toMillis(), request.getRetentionBytes());
@@ -125,7 +129,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         boolean chosen = request.getRetentionMillis() != 0
-                || whenFull != FullLogPolicy.DELETE_OLDEST
+                || whenFull != byDefault
                 || reserve.isPresent()
                 || retained.sizeLimit().isPresent()
                 || !compaction.equals(CompactionPolicy.NONE)
@@ -169,7 +173,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .or(() -> TopicLimits.validate(like.getQueueCount(), retention))
                 .or(() -> validateTopicExtension(request));
         TopicType type = TopicProtoConverter.toTopicType(like.getType()).orElse(TopicType.NORMAL);
-        MessagePolicy policy = TopicProtoConverter.toMessagePolicy(like.getTtlMillis(), like.getDedupWindowMillis());
+        MessagePolicy policy = TopicProtoConverter.toMessagePolicy(
+                like.getTtlMillis(), like.getDedupWindowMillis(), like.getMaxMessageBytes());
         CompactionPolicy compaction =
                 TopicProtoConverter.toCompactionPolicy(like.getCompaction()).withoutDefaults();
         var retained = new TopicRetentionChange(retention.toMillis(), like.getRetentionBytes());
@@ -314,9 +319,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         // At a lower feature level, the request can only contain the defaults, which must not be written.
-        MessagePolicy policy = dependencies.state().features().isOn(Feature.MESSAGE_EXPIRY)
-                ? TopicProtoConverter.toMessagePolicy(request)
-                : MessagePolicy.NONE;
+        MessagePolicy policy = TopicLimits.supportedAt(
+                dependencies.state().features().current(), TopicProtoConverter.toMessagePolicy(request));
         Optional<RetentionSizeLimit> sizeLimit =
                 request.hasRetentionBytes() && dependencies.state().features().isOn(Feature.HISTORY_FILES)
                         ? retained.sizeLimit().or(() -> Optional.of(RetentionSizeLimit.NONE))
@@ -464,7 +468,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(dependencies);
             for (TopicView topic : page) {
                 TopicFigures.Builder figures = statistics.topicStats(topic).toBuilder();
-                space.topicSpace(topic).ifPresent(figures::setSpace);
+                spaceOf(topic, space).ifPresent(figures::setSpace);
                 response.addFigures(figures);
             }
             if (operator.canSeeCluster()) {
@@ -495,14 +499,15 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .setCanComeBack(call.allReplicasSupportUndo());
         var transactions = new OpenTransactionView(dependencies.state(), clock, call.caller());
         response.addAllBlockingTransactions(transactions.blocking(Set.of(topic.topicId())));
+        QueueIndex queues = dependencies.state().queues();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             QueueInfo.Builder queue = QueueInfo.newBuilder()
                     .setQueueId(queueId)
-                    .setMinOffset(dependencies.state().queues().minOffset(topic.topicId(), queueId))
-                    .setMaxOffset(dependencies.state().queues().maxOffset(topic.topicId(), queueId));
-            transactions
-                    .blocking(topic.topicId(), queueId, queue.getMaxOffset())
-                    .ifPresent(blocking -> queue.setStableOffset(blocking.getOffset()));
+                    .setMinOffset(queues.minOffset(topic.topicId(), queueId))
+                    .setMaxOffset(queues.maxOffset(topic.topicId(), queueId));
+            if (queues.transactions().oldestOpen(topic.topicId(), queueId).isPresent()) {
+                queue.setStableOffset(Math.min(queue.getMaxOffset(), queues.stableOffset(topic.topicId(), queueId)));
+            }
             response.addQueues(queue);
         }
         if (request.getWithUse()) {
@@ -529,7 +534,6 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     && operator.isAllowed(Action.MANAGE, Resource.TOPIC, topic.name()));
         }
         if (topic.isCompacted()) {
-            QueueIndex queues = dependencies.state().queues();
             response.setDirtyBytes(Compactor.dirtyBytes(queues, topic))
                     .setLastCompactionMillis(queues.history()
                             .manifest()
@@ -543,12 +547,20 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         boolean seesCluster = AdminCaller.current().canSeeCluster();
         call.runOnLeaderWithFallback(response.build(), () -> {
             SpaceReporter.Report space = dependencies.leader().space().recentReport();
-            space.topicSpace(topic).ifPresent(response::setSpace);
+            spaceOf(topic, space).ifPresent(response::setSpace);
             if (seesCluster) {
                 response.setLogSpace(space.logSpace());
             }
             call.respond(response.build());
         });
+    }
+
+    private Optional<TopicSpace> spaceOf(TopicView topic, SpaceReporter.Report report) {
+        long lossMillis = dependencies.state().consumerGroups().lastLossMillis(topic.topicId());
+        long recentMillis = clock.millis() - lossMillis < RECENT_LOSS_PERIOD.toMillis() ? lossMillis : 0;
+        return report.topicSpace(topic)
+                .map(space ->
+                        space.toBuilder().setRecentLossMillis(recentMillis).build());
     }
 
     private void addUsage(TopicView topic, int queuesMax, DescribeTopicResponse.Builder response) {

@@ -126,9 +126,11 @@ final class TopicProtoConverter {
     }
 
     /** Returns the policy of a new topic. */
-    static MessagePolicy toMessagePolicy(long ttlMillis, long dedupWindowMillis) {
+    static MessagePolicy toMessagePolicy(long ttlMillis, long dedupWindowMillis, int maxBytes) {
         return new MessagePolicy(
-                        Optional.of(Duration.ofMillis(ttlMillis)), Optional.of(Duration.ofMillis(dedupWindowMillis)))
+                        Optional.of(Duration.ofMillis(ttlMillis)),
+                        Optional.of(Duration.ofMillis(dedupWindowMillis)),
+                        Optional.of(maxBytes))
                 .withoutDefaults();
     }
 
@@ -137,6 +139,7 @@ final class TopicProtoConverter {
                 change.hasTtlMillis() ? Optional.of(Duration.ofMillis(change.getTtlMillis())) : Optional.empty(),
                 change.hasDedupWindowMillis()
                         ? Optional.of(Duration.ofMillis(change.getDedupWindowMillis()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                change.hasMaxMessageBytes() ? Optional.of(change.getMaxMessageBytes()) : Optional.empty());
     }
 }

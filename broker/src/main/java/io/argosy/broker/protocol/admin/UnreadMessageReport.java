@@ -5,13 +5,16 @@ import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.WriteBlockedTopic;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.LocalHistory;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.TopicRisk;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Adds to a replica's description its history files, and the messages that are at risk, were deleted, or block sends. */
 final class UnreadMessageReport {
@@ -22,16 +25,10 @@ final class UnreadMessageReport {
     private UnreadMessageReport() {}
 
     static void addTo(DescribeReplicaResponse.Builder response, LeaderWiring leader) {
-        leader.deletionMonitor().losses().stream()
-                .limit(ITEMS_PER_LIST_MAX)
-                .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
-                        .setGroup(loss.group())
-                        .setTopic(loss.topic().name())
-                        .setMessages(loss.messages())));
-        leader.deletionMonitor().topicLosses().stream()
-                .limit(ITEMS_PER_LIST_MAX)
-                .forEach(loss -> response.addDeletedWithoutGroup(
-                        DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
+        response.addAllDeletedUnread(mostRecent(leader.deletionMonitor().losses().stream()
+                .map(loss -> toProto(leader, loss.group(), loss.topic(), loss.messages()))));
+        response.addAllDeletedWithoutGroup(mostRecent(leader.deletionMonitor().topicLosses().stream()
+                .map(loss -> toProto(leader, "", loss.topic(), loss.messages()))));
         leader.gate()
                 .fullTopics()
                 .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
@@ -55,6 +52,24 @@ final class UnreadMessageReport {
         response.setHistoryBytes(history.sizeBytes())
                 .setMissingHistoryFiles(
                         history.missingFiles(HistoryFile.State.LIVE).size());
+    }
+
+    /** Returns the largest first. Large old losses must not displace a new one. */
+    private static List<DeletedUnread> mostRecent(Stream<DeletedUnread> losses) {
+        return losses.sorted(Comparator.comparingLong(DeletedUnread::getLastLossMillis)
+                        .reversed())
+                .limit(ITEMS_PER_LIST_MAX)
+                .sorted(Comparator.comparingLong(DeletedUnread::getMessages).reversed())
+                .toList();
+    }
+
+    private static DeletedUnread toProto(LeaderWiring leader, String group, TopicView topic, long messages) {
+        return DeletedUnread.newBuilder()
+                .setGroup(group)
+                .setTopic(topic.name())
+                .setMessages(messages)
+                .setLastLossMillis(leader.state().consumerGroups().lastLossMillis(group, topic.topicId()))
+                .build();
     }
 
     private static TopicRisk toProto(TopicAtRisk risk) {

@@ -19,7 +19,6 @@ final class IgnoredConfigs {
         switch (name) {
             case "file.delete.delay.ms",
                     "index.interval.bytes",
-                    "max.message.bytes",
                     "segment.bytes",
                     "segment.index.bytes",
                     "segment.jitter.ms",

@@ -137,6 +137,7 @@ record TopicAdminHandler(AdminExchange exchange) {
                 .setQueueCount(count)
                 .setRetentionBytes(settings.getRetentionBytes())
                 .setRetentionMillis(settings.getRetentionMillis())
+                .setMaxMessageBytes(settings.getMaxMessageBytes())
                 .setCompaction(settings.getCompaction());
         return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), AdminExchange::topicError)
                 .thenApply(created -> {

@@ -5,6 +5,7 @@ import static io.argosy.broker.protocol.kafka.TopicConfigs.CLEANUP_POLICY;
 import static io.argosy.broker.protocol.kafka.TopicConfigs.DELETE_RETENTION;
 import static io.argosy.broker.protocol.kafka.TopicConfigs.DIRTY_RATIO;
 import static io.argosy.broker.protocol.kafka.TopicConfigs.MAX_LAG;
+import static io.argosy.broker.protocol.kafka.TopicConfigs.MESSAGE_BYTES;
 import static io.argosy.broker.protocol.kafka.TopicConfigs.MIN_LAG;
 import static io.argosy.broker.protocol.kafka.TopicConfigs.POLICY_NAMES;
 import static io.argosy.broker.protocol.kafka.TopicConfigs.RETENTION;
@@ -112,6 +113,8 @@ final class TopicConfigChange {
                         request.getRetentionMillis() == 0 ? current.getRetentionMillis() : request.getRetentionMillis())
                 .setRetentionBytes(
                         request.hasRetentionBytes() ? request.getRetentionBytes() : current.getRetentionBytes())
+                .setMaxMessageBytes(
+                        request.hasMaxMessageBytes() ? request.getMaxMessageBytes() : current.getMaxMessageBytes())
                 .mergeCompaction(request.getCompaction())
                 .build();
     }
@@ -158,6 +161,7 @@ final class TopicConfigChange {
                         TopicLimits.RETENTION_MIN.toMillis(),
                         TopicLimits.RETENTION_MAX.toMillis(),
                         TopicRetention.FOREVER.toMillis()));
+            case MESSAGE_BYTES -> setMessageBytes(TopicConfigs.number(name, value, 0, ""));
             case SIZE_LIMIT -> request.setRetentionBytes(limit(name, value, 1, TopicRetention.LIMIT_BYTES_MAX, 0));
             case CLEANUP_POLICY -> request.getCompactionBuilder().setCleanupPolicy(policy(value));
             case DELETE_RETENTION -> request.getCompactionBuilder().setDeleteRetentionMillis(millis(name, value, 0));
@@ -170,6 +174,17 @@ final class TopicConfigChange {
                     ignored.add(name);
                 }
             }
+        }
+    }
+
+    private void setMessageBytes(long bytes) {
+        boolean applies = configs.host().getKafkaMaxMessageBytes();
+        if (applies) {
+            // In Kafka, 0 rejects every batch.
+            request.setMaxMessageBytes(bytes >= TopicLimits.MESSAGE_BYTES_MAX ? 0 : (int) Math.max(1, bytes));
+        }
+        if (bytes > TopicLimits.MESSAGE_BYTES_MAX || (!applies && bytes < TopicLimits.MESSAGE_BYTES_MAX)) {
+            ignored.add(MESSAGE_BYTES);
         }
     }
 

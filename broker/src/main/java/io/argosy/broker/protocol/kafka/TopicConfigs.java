@@ -3,12 +3,12 @@ package io.argosy.broker.protocol.kafka;
 import static io.argosy.broker.protocol.kafka.AdminRejection.invalidConfig;
 
 import io.argosy.broker.protocol.common.DelegatedAdmin;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.protocol.TopicRetention;
 import java.math.BigInteger;
@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes a topic or a broker in Kafka's settings. Only the retention and the compaction vary by topic. Descriptions
- * have no values of {@link IgnoredConfigs}.
+ * Describes a topic or a broker in Kafka's settings. Only the retention, the compaction and the batch size vary by topic.
+ * Descriptions have no values of {@link IgnoredConfigs}.
  *
  * @param replicas the size of the topic's broker group, including learners
  * @param host the status of one of its replicas
@@ -41,6 +41,7 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
 
     static final String RETENTION = "retention.ms";
     static final String SIZE_LIMIT = "retention.bytes";
+    static final String MESSAGE_BYTES = "max.message.bytes";
     static final String CLEANUP_POLICY = "cleanup.policy";
     static final String DELETE_RETENTION = "delete.retention.ms";
     static final String MIN_LAG = "min.compaction.lag.ms";
@@ -73,12 +74,6 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
     private static final List<Config> FIXED = List.of(
             new Config(
                     "compression.type", STRING, "producer", "batches are stored as the producer has compressed them"),
-            new Config(
-                    "max.message.bytes",
-                    "message.max.bytes",
-                    INT,
-                    ClientListenerFactory.REQUEST_BYTES_MAX,
-                    "all topics have the same size limit"),
             new Config(
                     TIMESTAMP_AHEAD,
                     "log.message.timestamp.after.max.ms",
@@ -140,6 +135,12 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
     private static List<Config> variable(TopicInfo topic) {
         CompactionSettings compaction = topic.getCompaction();
         return List.of(
+                new Config(
+                        MESSAGE_BYTES,
+                        "message.max.bytes",
+                        INT,
+                        topic.getMaxMessageBytes() == 0 ? TopicLimits.MESSAGE_BYTES_MAX : topic.getMaxMessageBytes(),
+                        "the largest record batch, after compression"),
                 new Config(
                         RETENTION,
                         "log.retention.ms",

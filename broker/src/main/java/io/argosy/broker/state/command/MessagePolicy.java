@@ -11,15 +11,21 @@ import java.util.Optional;
  *
  * @param ttl the time to live of a message that has none of its own
  * @param dedupWindow how long a message ID that the application chose is deduplicated
+ * @param maxBytes the size limit of a Kafka batch, and of a body in other protocols; from feature level 22 on
  */
-public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWindow) {
+public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWindow, Optional<Integer> maxBytes) {
 
     public static final MessagePolicy NONE = new MessagePolicy(Optional.empty(), Optional.empty());
 
     /** A total order in which the defaults come first. */
     static final Comparator<MessagePolicy> ORDER = Comparator.comparing(
                     (MessagePolicy policy) -> policy.ttl.orElse(Duration.ZERO))
-            .thenComparing(policy -> policy.dedupWindow.orElse(Duration.ZERO));
+            .thenComparing(policy -> policy.dedupWindow.orElse(Duration.ZERO))
+            .thenComparing(policy -> policy.maxBytes.orElse(0));
+
+    public MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWindow) {
+        this(ttl, dedupWindow, Optional.empty());
+    }
 
     /** Returns a topic's policy after the change. */
     public MessagePolicy mergedWith(MessagePolicy change) {
@@ -27,7 +33,8 @@ public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWind
                 change.ttl.or(() -> ttl).filter(time -> !time.isZero()),
                 change.dedupWindow
                         .or(() -> dedupWindow)
-                        .filter(time -> !time.isZero() && !time.equals(SettingDefaults.DEDUP_WINDOW)));
+                        .filter(time -> !time.isZero() && !time.equals(SettingDefaults.DEDUP_WINDOW)),
+                change.maxBytes.or(() -> maxBytes).filter(bytes -> bytes != 0));
     }
 
     /** Returns only the values that differ from the defaults. */
@@ -38,6 +45,8 @@ public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWind
     /** Returns the change that gives any topic this policy. */
     public MessagePolicy asReplacement() {
         return new MessagePolicy(
-                Optional.of(ttl.orElse(Duration.ZERO)), Optional.of(dedupWindow.orElse(Duration.ZERO)));
+                Optional.of(ttl.orElse(Duration.ZERO)),
+                Optional.of(dedupWindow.orElse(Duration.ZERO)),
+                Optional.of(maxBytes.orElse(0)));
     }
 }

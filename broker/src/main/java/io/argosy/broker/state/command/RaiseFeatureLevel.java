@@ -1,13 +1,20 @@
 package io.argosy.broker.state.command;
 
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * The command that raises the feature level (the version of the log and state formats), so that later entries may use
  * the newer formats. It is proposed only when all replicas support the level. A level below the current one has no
  * effect.
+ *
+ * @param newCluster whether the cluster has never run a level below 22; empty if unchanged, and below that level
  */
-public record RaiseFeatureLevel(long timestampMillis, int level) implements Command {
+public record RaiseFeatureLevel(long timestampMillis, int level, Optional<Boolean> newCluster) implements Command {
+
+    public RaiseFeatureLevel(long timestampMillis, int level) {
+        this(timestampMillis, level, Optional.empty());
+    }
 
     @Override
     public Kind kind() {
@@ -16,7 +23,10 @@ public record RaiseFeatureLevel(long timestampMillis, int level) implements Comm
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.allocate(this, 4).putInt(level).flip();
+        ByteBuffer out =
+                CommandCodec.allocate(this, newCluster.isPresent() ? 5 : 4).putInt(level);
+        newCluster.ifPresent(isNew -> out.put((byte) (isNew ? 1 : 0)));
+        return out.flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a RAISE_LEVEL command of a known version */
@@ -24,6 +34,9 @@ public record RaiseFeatureLevel(long timestampMillis, int level) implements Comm
         return CommandCodec.decode(
                 payload,
                 Kind.RAISE_LEVEL,
-                (timestampMillis, rest) -> new RaiseFeatureLevel(timestampMillis, rest.getInt()));
+                (timestampMillis, rest) -> new RaiseFeatureLevel(
+                        timestampMillis,
+                        rest.getInt(),
+                        rest.hasRemaining() ? Optional.of(rest.get() != 0) : Optional.empty()));
     }
 }

@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  *  4  permission (1), {@link TopicPermission}
  *  5  queue count (4)
  *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
- *  7  modification time of 1, 2, 4, 10 to 12, 14 or 15 (8), {@link SettingsTimestamp}; from feature level 9 on
+ *  7  modification time of 1, 2, 4, 10 to 12, 14 to 16 (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
  *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
@@ -30,6 +30,7 @@ import java.util.OptionalInt;
  *     from feature level 21 on
  * 15  cleanup policy (1), delete retention (8), minimum and maximum lag (8 each), dirty ratio (8) and the ends of two grace
  *     periods (8 each), {@link CompactionPolicy}; from feature level 21 on
+ * 16  message size limit (4), {@link MessagePolicy}; from feature level 22 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
@@ -74,6 +75,7 @@ public record TopicSettings(
     private static final byte PINNED_TAG = 13;
     private static final byte SIZE_LIMIT_TAG = 14;
     private static final byte COMPACTION_TAG = 15;
+    private static final byte MESSAGE_BYTES_TAG = 16;
     private static final int ENCODED_BYTES_MAX = 256;
 
     /**
@@ -293,6 +295,9 @@ public record TopicSettings(
         if (!compaction.equals(CompactionPolicy.NONE)) {
             addAttribute(bytes, COMPACTION_TAG, CompactionPolicy.ENCODED_BYTES).put(compaction.encode());
         }
+        messagePolicy
+                .maxBytes()
+                .ifPresent(value -> addAttribute(bytes, MESSAGE_BYTES_TAG, 4).putInt(value));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -319,6 +324,7 @@ public record TopicSettings(
         Optional<TopicReserve> reserve = Optional.empty();
         Optional<Duration> ttl = Optional.empty();
         Optional<Duration> dedupWindow = Optional.empty();
+        Optional<Integer> messageBytes = Optional.empty();
         Optional<Boolean> pinned = Optional.empty();
         Optional<RetentionSizeLimit> sizeLimit = Optional.empty();
         CompactionPolicy compaction = CompactionPolicy.NONE;
@@ -355,6 +361,8 @@ public record TopicSettings(
                 sizeLimit = Optional.of(new RetentionSizeLimit(source.getLong(), source.getLong(), source.getLong()));
             } else if (id == COMPACTION_TAG && length == CompactionPolicy.ENCODED_BYTES) {
                 compaction = CompactionPolicy.decode(source);
+            } else if (id == MESSAGE_BYTES_TAG && length == 4) {
+                messageBytes = Optional.of(source.getInt());
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }
@@ -370,7 +378,7 @@ public record TopicSettings(
                 deletedUntilMillis,
                 old,
                 reserve,
-                new MessagePolicy(ttl, dedupWindow),
+                new MessagePolicy(ttl, dedupWindow, messageBytes),
                 pinned,
                 sizeLimit,
                 compaction);

@@ -60,6 +60,7 @@
  *
  * <pre>
  * level                10          4
+ * newCluster           14          1  optional, from feature level 22 on
  * </pre>
  *
  * CREATE_TOPIC of version 3 ({@link io.argosy.broker.state.command.ExtendTopicToBrokerGroup}), from feature level 9 on:

@@ -3,6 +3,7 @@ package io.argosy.broker.state.feature;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateLayoutVersion;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -22,6 +23,8 @@ public final class FeatureLevel implements CommandApplier {
 
     private volatile int current;
     private int storedLevel;
+    private volatile boolean newCluster;
+    private boolean storedNewCluster;
     private final Map<Feature, Runnable> enableListeners = new EnumMap<>(Feature.class);
 
     public FeatureLevel(StateStore store) {
@@ -33,6 +36,9 @@ public final class FeatureLevel implements CommandApplier {
         storedLevel = store.get(Family.META, StateLayoutVersion.key())
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(Feature.LEVEL_FIRST);
+        storedNewCluster =
+                store.get(KeyRange.NEW_CLUSTER).filter(value -> value[0] != 0).isPresent();
+        newCluster = storedNewCluster;
         current = storedLevel;
     }
 
@@ -43,6 +49,14 @@ public final class FeatureLevel implements CommandApplier {
 
     public int current() {
         return current;
+    }
+
+    /**
+     * Returns whether this broker group, and every other that it has known, was created at level 22 or higher. No application
+     * can then rely on earlier defaults. The value is stored as one byte under {@code new-cluster}.
+     */
+    public boolean isNewCluster() {
+        return newCluster;
     }
 
     /** Returns whether entries that use the feature may be proposed. Once true, the result never becomes false. */
@@ -86,11 +100,13 @@ public final class FeatureLevel implements CommandApplier {
      */
     @Override
     public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
-        int level = RaiseFeatureLevel.decode(payload).level();
+        RaiseFeatureLevel command = RaiseFeatureLevel.decode(payload);
+        int level = command.level();
         if (level > Feature.LEVEL_SUPPORTED) {
             throw new IllegalStateException("the broker group is at feature level " + level
                     + ", but this version supports only level " + Feature.LEVEL_SUPPORTED + ": start a newer version");
         }
+        command.newCluster().ifPresent(isNew -> newCluster = isNew);
         int before = current;
         current = Math.max(before, level);
         enableListeners.forEach((feature, listener) -> {
@@ -103,6 +119,10 @@ public final class FeatureLevel implements CommandApplier {
 
     @Override
     public void writeChanges(StateStore.Batch batch) {
+        if (newCluster != storedNewCluster) {
+            storedNewCluster = newCluster;
+            batch.put(KeyRange.NEW_CLUSTER, new byte[] {(byte) (storedNewCluster ? 1 : 0)});
+        }
         if (current != storedLevel) {
             storedLevel = current;
             batch.put(

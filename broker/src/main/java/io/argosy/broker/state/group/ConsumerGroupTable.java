@@ -19,6 +19,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredGroup;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
@@ -823,8 +824,38 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         deletedTopics.clear();
     }
 
-    /** Keeps the messages below a topic's new start offsets out of the deletion counts. Applier thread only. */
-    public synchronized void beforeTruncation(int topicId, Map<Integer, Long> offsetsByQueue) {
+    /** Records the time if a topic's new start offsets pass unread messages. Applier thread only. */
+    public synchronized void beforeDeletion(int topicId, Map<Integer, Long> offsetsByQueue, DeleteBefore command) {
+        if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
+            beforeTruncation(topicId, offsetsByQueue);
+        } else if (featureEnabled.test(Feature.SPACE_CUTS)) {
+            long millis = command.timestampMillis();
+            // Expiry is the normal end of a message in a topic without consumer groups.
+            if (command.cause() == DeleteBefore.Cause.SPACE) {
+                deletionCounts.recordLossOfTopic(topicId, offsetsByQueue, millis);
+            }
+            for (String name : deletionCounts.consumerGroupsOf(topicId)) {
+                int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
+                deletionCounts.recordLoss(groupId, topicId, queuesOf(name, topicId), offsetsByQueue, millis);
+            }
+        }
+    }
+
+    /** Returns when a consumer group last lost unread messages of the topic, or 0. An empty name stands for no consumer group. */
+    public synchronized long lastLossMillis(String name, int topicId) {
+        return deletionCounts.lastLossMillis(
+                findGroup(name).map(group -> group.stored.groupId()).orElse(DeletionCounts.NO_GROUP), topicId);
+    }
+
+    /** Returns when the topic last lost unread messages, or 0. */
+    public synchronized long lastLossMillis(int topicId) {
+        return deletionCounts.consumerGroupsOf(topicId).stream()
+                .mapToLong(name -> lastLossMillis(name, topicId))
+                .reduce(lastLossMillis("", topicId), Math::max);
+    }
+
+    /** Keeps the messages below a topic's new start offsets out of the deletion counts. */
+    private void beforeTruncation(int topicId, Map<Integer, Long> offsetsByQueue) {
         deletionCounts.skipTruncatedOfTopic(topicId, offsetsByQueue);
         stored().forEach(group -> {
             Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);

@@ -29,13 +29,14 @@ import java.util.stream.Stream;
  *
  * <p>From feature level 17 on, a count is stored in {@link Family#META} under {@code deleted-unread}, group id (4 bytes,
  * 0 for the topic), topic id (4) and queue id (4). The value is the offset (8) and the number (8). Below that level, the
- * counts are kept only in memory.
+ * counts are kept only in memory. From level 22 on, the time of the last loss (8) is stored under {@code loss-time}, group id
+ * and topic id.
  *
  * <p>The lock of the {@link ConsumerGroupTable} guards this object.
  */
 public final class DeletionCounts {
 
-    private static final int NO_GROUP = 0;
+    static final int NO_GROUP = 0;
 
     /** The progress in a queue of which nothing was read. It is never modified. */
     private static final QueueProgress EMPTY_PROGRESS = new QueueProgress();
@@ -50,6 +51,7 @@ public final class DeletionCounts {
     private final QueueOffsetRanges offsets;
     private final BooleanSupplier replicated;
     private final Map<GroupTopic, Map<Integer, Count>> counts = new HashMap<>();
+    private final Map<GroupTopic, Long> lossMillis = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
     private final Map<Integer, Set<String>> groupsByTopicId = new HashMap<>();
@@ -85,6 +87,10 @@ public final class DeletionCounts {
                 .sum();
     }
 
+    long lastLossMillis(int groupId, int topicId) {
+        return lossMillis.getOrDefault(new GroupTopic(groupId, topicId), 0L);
+    }
+
     /** Returns the sorted names of the consumer groups that have progress in the topic and are not deleted. */
     Set<String> consumerGroupsOf(int topicId) {
         return groupsByTopicId.getOrDefault(topicId, Set.of());
@@ -106,6 +112,14 @@ public final class DeletionCounts {
         counts.clear();
         groupsByTopicId.clear();
         writes.clear();
+        lossMillis.clear();
+        store.scan(KeyRange.LOSS_TIMES, (key, value) -> {
+            ByteBuffer ids = KeyRange.LOSS_TIMES.suffixOf(key);
+            lossMillis.put(
+                    new GroupTopic(ids.getInt(), ids.getInt()),
+                    ByteBuffer.wrap(value).getLong());
+            return true;
+        });
         store.scan(KeyRange.DELETION_COUNTS, (key, value) -> {
             ByteBuffer ids = KeyRange.DELETION_COUNTS.suffixOf(key);
             ByteBuffer row = ByteBuffer.wrap(value);
@@ -202,7 +216,34 @@ public final class DeletionCounts {
         }
     }
 
+    /** Stores the time if the new start offsets will raise a count of the consumer group. */
+    void recordLoss(
+            int groupId, int topicId, Map<Integer, AppliedQueue> queues, Map<Integer, Long> starts, long millis) {
+        for (Map.Entry<Integer, Long> start : starts.entrySet()) {
+            var queue = new StoredQueue(groupId, topicId, start.getKey());
+            AppliedQueue applied = queues.get(start.getKey());
+            QueueProgress progress = applied == null ? EMPTY_PROGRESS : applied.progress;
+            if (progress.countUnread(Math.max(get(queue).countedUpToOffset, minOffset(queue)), start.getValue()) > 0) {
+                lossMillis.put(new GroupTopic(groupId, topicId), millis);
+                writes.put(
+                        lossKey(groupId, topicId),
+                        ByteBuffer.allocate(8).putLong(millis).array());
+                return;
+            }
+        }
+    }
+
+    /** Like {@link #recordLoss}, for the topic's own count. */
+    void recordLossOfTopic(int topicId, Map<Integer, Long> starts, long millis) {
+        if (!hasConsumerGroup(topicId)) {
+            recordLoss(NO_GROUP, topicId, Map.of(), starts, millis);
+        }
+    }
+
     void remove(int groupId, int topicId) {
+        if (lossMillis.remove(new GroupTopic(groupId, topicId)) != null) {
+            writes.delete(lossKey(groupId, topicId));
+        }
         if (counts.remove(new GroupTopic(groupId, topicId)) != null && isReplicated()) {
             writes.deleteRange(key(groupId, topicId, 0), key(groupId, topicId + 1, 0));
         }
@@ -260,5 +301,9 @@ public final class DeletionCounts {
                 .putInt(topicId)
                 .putInt(queueId)
                 .array();
+    }
+
+    private static byte[] lossKey(int groupId, int topicId) {
+        return KeyRange.LOSS_TIMES.newKey(8).putInt(groupId).putInt(topicId).array();
     }
 }

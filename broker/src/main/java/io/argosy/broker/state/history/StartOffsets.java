@@ -20,6 +20,8 @@ public final class StartOffsets {
 
     private record Row(int topicId, int firstQueueId) {}
 
+    private final KeyRange keys;
+
     /** By topic ID and queue ID. An array is never changed once readers can see it. */
     private volatile Map<Integer, long[]> visible = Map.of();
 
@@ -29,7 +31,17 @@ public final class StartOffsets {
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
     public StartOffsets(StateStore store) {
+        this(store, KeyRange.START_OFFSETS);
+    }
+
+    private StartOffsets(StateStore store, KeyRange keys) {
+        this.keys = keys;
         reload(store);
+    }
+
+    /** Loads a second table, with the start offset that each queue's last deletion for lack of space has set. */
+    public static StartOffsets ofCuts(StateStore store) {
+        return new StartOffsets(store, KeyRange.CUT_OFFSETS);
     }
 
     public long get(int topicId, int queueId) {
@@ -84,7 +96,7 @@ public final class StartOffsets {
         Map<Integer, long[]> loaded = new ConcurrentHashMap<>();
         // A topic's last row comes first, and gives the length of its array.
         store.scanBackwards(Family.META, key(0, 0), key(Integer.MAX_VALUE, 0), (key, value) -> {
-            ByteBuffer ids = KeyRange.START_OFFSETS.suffixOf(key);
+            ByteBuffer ids = keys.suffixOf(key);
             Row row = new Row(ids.getInt(), ids.getInt());
             long[] offsets = loaded.computeIfAbsent(row.topicId, id -> new long[row.firstQueueId + QUEUES_PER_ROW]);
             ByteBuffer.wrap(value).asLongBuffer().get(offsets, row.firstQueueId, QUEUES_PER_ROW);
@@ -93,11 +105,7 @@ public final class StartOffsets {
         visible = loaded;
     }
 
-    private static byte[] key(int topicId, int firstQueueId) {
-        return KeyRange.START_OFFSETS
-                .newKey(8)
-                .putInt(topicId)
-                .putInt(firstQueueId)
-                .array();
+    private byte[] key(int topicId, int firstQueueId) {
+        return keys.newKey(8).putInt(topicId).putInt(firstQueueId).array();
     }
 }

@@ -1,8 +1,10 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordBatchSlicer;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * A record batch for a Kafka consumer, which receives the {@link #prefix} and then the {@link #rest}.
@@ -28,6 +30,17 @@ public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer bat
                 : visible;
     }
 
+    public FetchedRecordBatch withoutRecordsBefore(long offset) {
+        if (offset <= baseOffset) {
+            return this;
+        }
+        RecordBatch whole = RecordBatch.of(batch);
+        int first = (int) (offset - baseOffset);
+        RecordBatch rest = new RecordBatchSlicer(whole, whole.codec())
+                .slice(IntStream.range(first, whole.count()).toArray(), first);
+        return new FetchedRecordBatch(offset, endOffset, rest.bytes());
+    }
+
     private boolean isMarker() {
         return (batch.getShort(RecordBatch.ATTRIBUTES_POSITION) & RecordBatch.CONTROL_FLAG) != 0;
     }
@@ -35,7 +48,8 @@ public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer bat
     private FetchedRecordBatch startingAt(long offset) {
         ByteBuffer copy = ByteBuffer.allocate(sizeBytes())
                 .put(0, batch, 0, sizeBytes())
-                .putInt(RecordBatch.LAST_OFFSET_DELTA_POSITION, Math.toIntExact(endOffset - 1 - offset));
+                .putInt(RecordBatch.LAST_OFFSET_DELTA_POSITION, (int)
+                        Math.min(Integer.MAX_VALUE, endOffset - 1 - offset));
         copy.putInt(RecordBatch.CHECKSUM_POSITION, RecordBatch.checksumOf(copy));
         return new FetchedRecordBatch(offset, endOffset, copy);
     }

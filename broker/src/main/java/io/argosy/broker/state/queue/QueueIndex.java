@@ -30,7 +30,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
@@ -59,6 +58,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final TopicTable topics;
     private final SavedMessageTable savedMessages;
     private final StartOffsets startOffsets;
+    private final StartOffsets cutOffsets;
     private final HistoryTable history;
     private final MovedIndexRows movedRows;
     private final HistoryUsage historyUsage;
@@ -80,7 +80,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private boolean trimPointChanged;
     private LongBinaryOperator trimIndexLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
-    private BiConsumer<Integer, Map<Integer, Long>> truncationListener = (topicId, offsetsByQueue) -> {};
+    private DeletionListener deletionListener = (topicId, offsetsByQueue, command) -> {};
 
     /** The applier thread's view. Readers use {@link #trim}, which follows once all messages below are visible. */
     private TrimPoint appliedTrim;
@@ -108,6 +108,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             HistoryDirectory directory,
             QueueIndexWriteBuffer.Limits bufferLimits) {
         this.startOffsets = new StartOffsets(store);
+        this.cutOffsets = StartOffsets.ofCuts(store);
         this.history = new HistoryTable(
                 store, this::trimIndex, id -> topics.topicIncludingDeleted(id).isPresent(), startOffsets);
         this.movedRows = new MovedIndexRows(history, new HistoryReader(history, directory));
@@ -163,12 +164,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         trimListener = listener;
     }
 
-    /**
-     * Sets the listener that gets a truncated topic's ID and its new start offsets by queue ID, before {@link #minOffset} rises.
-     * Call this before the first entry is applied.
-     */
-    public void beforeTruncation(BiConsumer<Integer, Map<Integer, Long>> listener) {
-        truncationListener = listener;
+    /** Gets a topic's new start offsets by queue ID, before {@link #minOffset} rises. */
+    @FunctionalInterface
+    public interface DeletionListener {
+        void beforeDeletion(int topicId, Map<Integer, Long> offsetsByQueue, DeleteBefore command);
+    }
+
+    /** Call this before the first entry is applied. */
+    public void beforeDeletion(DeletionListener listener) {
+        deletionListener = listener;
     }
 
     /**
@@ -232,6 +236,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns the offset that DELETE_BEFORE has stored. It can be below {@link #minOffset} until the first job. */
     public long storedStartOffset(int topicId, int queueId) {
         return startOffsets.get(topicId, queueId);
+    }
+
+    /** Returns whether a message at or after the offset was deleted for lack of space. Does not block. */
+    public boolean wasCutFrom(int topicId, int queueId, long offset) {
+        return offset >= 0 && offset < cutOffsets.get(topicId, queueId);
     }
 
     /** Returns whether a range is read from a history file or from the saved messages instead of the log. Does not block. */
@@ -622,6 +631,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         transactions.reload();
         logBytes.reload(source);
         savedMessages.reload();
+        cutOffsets.reload(source);
         startOffsets.reload(source);
         derivedMinOffsets.reload(source);
         appender.reload(source);
@@ -688,21 +698,21 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private void deleteBefore(DeleteBefore command) {
-        Map<Integer, Map<Integer, Long>> truncated = new TreeMap<>();
+        Map<Integer, Map<Integer, Long>> byTopic = new TreeMap<>();
         for (DeleteBefore.StartOffset start : command.offsets()) {
             transactions.forgetBelowOffset(
                     start.topicId(), start.queueId(), startOffsets.get(start.topicId(), start.queueId()));
             nextOffsetOf(start.topicId(), start.queueId()).ifPresent(end -> {
                 long offset = Math.min(start.offset(), end);
                 startOffsets.raise(start.topicId(), start.queueId(), offset);
-                if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
-                    truncated
-                            .computeIfAbsent(start.topicId(), id -> new TreeMap<>())
-                            .put(start.queueId(), offset);
+                if (command.cause() == DeleteBefore.Cause.SPACE
+                        && offset > minOffset(start.topicId(), start.queueId())) {
+                    cutOffsets.raise(start.topicId(), start.queueId(), offset);
                 }
+                byTopic.computeIfAbsent(start.topicId(), id -> new TreeMap<>()).put(start.queueId(), offset);
             });
         }
-        truncated.forEach(truncationListener);
+        byTopic.forEach((topicId, starts) -> deletionListener.beforeDeletion(topicId, starts, command));
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {
@@ -714,6 +724,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private void onTopicDeleted(int topicId) {
         savedMessages.onTopicDeleted(topicId);
         startOffsets.onTopicDeleted(topicId);
+        cutOffsets.onTopicDeleted(topicId);
         history.onTopicDeleted(topicId);
         transactions.onTopicDeleted(topicId);
         derivedMinOffsets.expiryFloors().onTopicDeleted(topicId);
@@ -726,6 +737,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         appender.writeTo(batch);
         savedMessages.writeChanges(batch);
         startOffsets.writeTo(batch);
+        cutOffsets.writeTo(batch);
         transactions.writeTo(batch);
         if (trimPointChanged) {
             appliedTrim.writeTo(batch);
@@ -748,6 +760,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             // boundary but not those messages would cache too low a minimum offset, and the replicas could then
             // disagree.
             trimPointChanged = false;
+            cutOffsets.publishChanges(); // A reader that sees a new start offset must also see its cause.
             startOffsets.publishChanges();
             // After the first job, a trim makes no row obsolete.
             if (movedIndex() == 0 || appliedTrim.logIndex() == trim.logIndex()) {

@@ -5,7 +5,6 @@ import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
@@ -92,8 +91,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                     .withCompaction(CompactionPolicy.NONE);
         }
         return settings.withReserve(sharedLevel < Feature.RESERVES.level() ? Optional.empty() : settings.reserve())
-                .withMessagePolicy(
-                        sharedLevel < Feature.MESSAGE_EXPIRY.level() ? MessagePolicy.NONE : settings.messagePolicy());
+                .withMessagePolicy(TopicLimits.supportedAt(sharedLevel, settings.messagePolicy()));
     }
 
     /** Returns the settings, with the values of {@code source} for those that the two broker groups cannot share. */

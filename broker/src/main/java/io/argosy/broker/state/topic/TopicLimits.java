@@ -4,6 +4,7 @@ import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.TopicRetention;
@@ -43,7 +44,20 @@ public final class TopicLimits {
 
     public static final Duration DEDUP_WINDOW_MAX = Duration.ofDays(1);
 
+    /** No request can hold a larger Kafka batch. */
+    public static final int MESSAGE_BYTES_MAX = 5 << 20;
+
     private TopicLimits() {}
+
+    /** Returns the part of a policy that may be written at the feature level. */
+    public static MessagePolicy supportedAt(int level, MessagePolicy policy) {
+        if (level < Feature.MESSAGE_EXPIRY.level()) {
+            return MessagePolicy.NONE;
+        }
+        return level < Feature.TOPIC_MESSAGE_SIZE.level()
+                ? new MessagePolicy(policy.ttl(), policy.dedupWindow())
+                : policy;
+    }
 
     /** Validates a queue count and a retention, and returns an error message; empty if both are valid. */
     public static Optional<String> validate(int queueCount, Duration retention) {
@@ -67,6 +81,13 @@ public final class TopicLimits {
         if (priority && queueCount > PRIORITY_LEVELS_MAX) {
             return Optional.of("each queue of a priority topic is a level, and at most " + PRIORITY_LEVELS_MAX
                     + " levels are allowed, not " + queueCount);
+        }
+        int maxBytes = policy.maxBytes().orElse(0);
+        if (maxBytes < 0 || maxBytes > MESSAGE_BYTES_MAX) {
+            return Optional.of("the message size limit must be 1B to 5MiB");
+        }
+        if (maxBytes != 0 && ResourceNames.isInternalTopic(name)) {
+            return Optional.of("a dead-letter or retry topic cannot have a message size limit");
         }
         if (isOutside(policy.ttl(), Duration.ofMillis(1), TTL_MAX)) {
             return Optional.of("the time to live must be 1ms to 366d");

@@ -54,6 +54,11 @@ public record TopicView(
         return messagePolicy.ttl().orElse(Duration.ZERO).toMillis();
     }
 
+    /** Returns the size limit of a Kafka batch, and of a body in other protocols. */
+    public int maxMessageBytes() {
+        return messagePolicy.maxBytes().isPresent() ? messagePolicy.maxBytes().get() : Integer.MAX_VALUE;
+    }
+
     /** Returns how long a message ID that the application chose is deduplicated. */
     public Duration dedupWindow() {
         return messagePolicy.dedupWindow().orElse(SettingDefaults.DEDUP_WINDOW);

@@ -106,7 +106,8 @@ final class RecordReadFixture {
                         access,
                         leadership,
                         () -> quorumRound,
-                        timers)
+                        timers,
+                        () -> true)
                 .openSession();
         leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 1, Optional.of(SELF)));
         leadership.onApplied(leader.raft.entries());

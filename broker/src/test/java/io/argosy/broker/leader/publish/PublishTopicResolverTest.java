@@ -11,6 +11,7 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicDefaults;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -55,8 +56,7 @@ final class PublishTopicResolverTest {
                 leader.proposer,
                 leader.topics,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
-                leader.autoCreate,
-                CreateTopic.RETENTION_DEFAULT,
+                new TopicDefaults(leader.autoCreate, CreateTopic.RETENTION_DEFAULT),
                 DEAD_BROKER_GROUP_GUARD,
                 () -> maySpread,
                 OPEN_WRITE_GATE,

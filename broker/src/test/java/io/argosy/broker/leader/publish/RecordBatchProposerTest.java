@@ -29,6 +29,7 @@ import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.access.AuthenticationResult;
 import java.io.IOException;
@@ -207,8 +208,7 @@ class RecordBatchProposerTest extends SendFixture {
                 proposer,
                 leader.topics,
                 access,
-                leader.autoCreate,
-                Duration.ZERO,
+                new TopicDefaults(leader.autoCreate, Duration.ZERO),
                 TopicAutoCreateGuard.NONE,
                 () -> false,
                 leader.gate,

@@ -88,7 +88,8 @@ class ConsumerHandlersTest {
                 access,
                 leadership,
                 () -> CompletableFuture.completedFuture(0L),
-                timers);
+                timers,
+                () -> true);
         var reads =
                 new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), rejectingCoordinator(), leadership);
         var handlers = new KafkaHandlerTable();

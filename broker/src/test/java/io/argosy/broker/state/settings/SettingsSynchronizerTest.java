@@ -268,6 +268,24 @@ class SettingsSynchronizerTest {
         firstGroup.assertStored(MessagePolicy.NONE, 100, false);
     }
 
+    @Test
+    void messageSizeLimitReachesAnOlderBrokerGroupOnlyAfterItsUpgrade() {
+        var policy = new MessagePolicy(Optional.empty(), Optional.empty(), Optional.of(1000));
+        otherGroup.startAtLevel(21);
+        firstGroup.setLevel18Settings(policy, 0, true, 2000);
+        otherGroup.setRetention(100, 3000);
+        syncBothWays();
+        otherGroup.assertStored(MessagePolicy.NONE, 0, true);
+
+        otherGroup.apply(new RaiseFeatureLevel(NOW, 22));
+        syncBothWays();
+        otherGroup.assertStored(policy, 0, true);
+
+        otherGroup.setLevel18Settings(MessagePolicy.NONE.asReplacement(), 0, true, 4000);
+        syncBothWays();
+        firstGroup.assertStored(MessagePolicy.NONE, 0, true);
+    }
+
     private void syncBothWays() {
         firstGroup.syncFrom(otherGroup);
         otherGroup.syncFrom(firstGroup);

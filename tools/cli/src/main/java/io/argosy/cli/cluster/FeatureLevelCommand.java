@@ -121,6 +121,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         ObjectNode body = JsonDocuments.newObject()
                 .put("group", status.getGroupName())
                 .put("level", activeLevel)
+                .put("kafkaSkipDeleted", status.getKafkaSkipDeleted())
+                .put("kafkaMaxMessageBytes", status.getKafkaMaxMessageBytes())
                 .put("risesInMillis", status.getFeatureRiseMillis());
         body.set("replicas", REPLICA_FIELDS.toJsonArray(replicas));
         OutputFields<Feature> features = new OutputFields<Feature>()
@@ -138,7 +140,9 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 () -> "broker group " + status.getGroupName() + " is at feature level " + activeLevel
                         + nextLevelIncreaseText(status) + newline + TerminalTable.render(REPLICA_FIELDS, replicas)
                         + newline
-                        + TerminalTable.render(features, all));
+                        + TerminalTable.render(features, all) + newline
+                        + "topic.kafkaSkipDeleted: " + status.getKafkaSkipDeleted() + newline
+                        + "topic.kafkaMaxMessageBytes: " + status.getKafkaMaxMessageBytes() + newline);
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 

@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
                     + " contacts no server and overwrites no file."
         },
         footer = {
-            "argosy cluster init --hosts mq1,mq2,mq3 --out conf",
+            "argosy cluster init --hosts mq1,mq2,mq3 --when-full refuse --out conf",
             "argosy cluster init --hosts mq4,mq5,mq6 --group g2 --name-servers mq1,mq2,mq3 --out conf"
         })
 final class InitClusterCommand extends OfflineCommand implements Runnable {
@@ -91,6 +91,14 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
             description = "Absolute path under which the brokers store their data (default: ${DEFAULT-VALUE})")
     private Path dataDirectory = Path.of("");
 
+    @Option(
+            names = "--when-full",
+            paramLabel = "POLICY",
+            defaultValue = "delete-oldest",
+            description = "Default policy of new topics when the storage is full: 'refuse' rejects sends, and"
+                    + " 'delete-oldest' (default) can delete unread messages. Choose refuse for production")
+    private String whenFull = "";
+
     @Override
     public void run() {
         List<HostEntry> brokers = parseHosts("--hosts", hosts);
@@ -141,6 +149,8 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
     /** Applies the broker's own checks to the options, before any file is written. */
     private void validate() {
         CommandFailure.throwUsageErrorIf(
+                !List.of("delete-oldest", "refuse").contains(whenFull), "--when-full must be delete-oldest or refuse");
+        CommandFailure.throwUsageErrorIf(
                 !configDirectory.isAbsolute() || !dataDirectory.isAbsolute(),
                 "--config-dir and --data-dir must be absolute paths");
         try {
@@ -176,7 +186,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                 "peer.host: 0.0.0.0",
                 "admin.host: 0.0.0.0",
                 "ops.host: 0.0.0.0",
-                "");
+                whenFull.equals("refuse") ? "topic.whenFull: refuse\n" : "");
     }
 
     private String namesrvYaml() {

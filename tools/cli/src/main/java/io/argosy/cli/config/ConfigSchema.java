@@ -160,10 +160,11 @@ final class ConfigSchema {
                     compactionSetting(CompactionOption.MIN_COMPACTION_LAG),
                     compactionSetting(CompactionOption.MAX_COMPACTION_LAG),
                     compactionSetting(CompactionOption.MIN_DIRTY_RATIO),
-                    Setting.of(
+                    Setting.optional(
                             "when-full",
                             ValueType.oneOf(WhenFull.class, "WHEN_FULL_"),
-                            topic -> topic.settings().getWhenFull(),
+                            // The default for a new topic depends on the broker.
+                            topic -> Optional.of(topic.settings().getWhenFull()).filter(any -> topic.exists()),
                             AlterTopicRequest.Builder::setWhenFull),
                     RESERVED_SPACE,
                     Setting.of(
@@ -184,7 +185,15 @@ final class ConfigSchema {
                                     "dedup-window",
                                     ValueType.duration(TopicLimits.DEDUP_WINDOW_MIN, TopicLimits.DEDUP_WINDOW_MAX),
                                     topic -> topic.settings().getDedupWindowMillis(),
-                                    AlterTopicRequest.Builder::setDedupWindowMillis))));
+                                    AlterTopicRequest.Builder::setDedupWindowMillis)),
+                    Setting.requiringFeature(
+                            Feature.TOPIC_MESSAGE_SIZE,
+                            Setting.of(
+                                    "max-message-bytes",
+                                    ValueType.SIZE_LIMIT,
+                                    topic -> (long) topic.settings().getMaxMessageBytes(),
+                                    (request, bytes) ->
+                                            request.setMaxMessageBytes((int) Math.min(bytes, Integer.MAX_VALUE))))));
 
     /** A consumer group's current settings are represented by the request that would set them. */
     static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(

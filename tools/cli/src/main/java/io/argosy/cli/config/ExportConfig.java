@@ -108,6 +108,9 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
                     EnumSet.complementOf(EnumSet.of(CompactionOption.CLEANUP_POLICY))
                             .forEach(unused -> values.remove(unused.key()));
                 }
+                if (topic.settings().getMaxMessageBytes() == 0) {
+                    values.remove("max-message-bytes");
+                }
                 // The default has no effect on such a topic, and exporting "refuse" would change the setting.
                 if (ListTopics.keepsAllWhenFull(topic.settings())
                         && topic.settings().getWhenFull() != WhenFull.WHEN_FULL_REFUSE) {

@@ -175,6 +175,7 @@ record TopicUpdate(
                         settings.getType(),
                         settings.getTtlMillis(),
                         settings.getDedupWindowMillis(),
+                        settings.getMaxMessageBytes(),
                         settings.getCompaction(),
                         true),
                 hostingBrokerGroups);

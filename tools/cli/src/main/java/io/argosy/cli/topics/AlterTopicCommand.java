@@ -114,6 +114,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
         reserve.bytes().ifPresent(settings::setReserveBytes);
         messages.ttlMillis().ifPresent(settings::setTtlMillis);
         messages.dedupWindowMillis().ifPresent(settings::setDedupWindowMillis);
+        messages.maxBytes().ifPresent(settings::setMaxMessageBytes);
         compaction.settings().ifPresent(settings::setCompaction);
         return AlterTopic.of(name, settings, queues, retention, immediately);
     }

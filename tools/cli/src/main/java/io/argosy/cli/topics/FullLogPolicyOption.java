@@ -19,8 +19,9 @@ final class FullLogPolicyOption {
             converter = Converter.class,
             completionCandidates = Completions.class,
             description = "What the broker does when the topic's unread messages exceed its reserve or share. '"
-                    + DELETE_OLDEST + "' (default) deletes the oldest messages once the storage is full. '" + REFUSE
-                    + "' keeps the unread messages and rejects new ones")
+                    + DELETE_OLDEST + "' deletes the oldest messages once the storage is full. '" + REFUSE
+                    + "' keeps the unread messages and rejects new ones. The default is the broker's"
+                    + " topic.whenFull, or else " + DELETE_OLDEST)
     private WhenFull policy = WhenFull.WHEN_FULL_UNSPECIFIED;
 
     /** Returns the selected policy, or UNSPECIFIED if the option was omitted. */

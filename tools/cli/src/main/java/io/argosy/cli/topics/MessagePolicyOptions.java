@@ -1,11 +1,14 @@
 package io.argosy.cli.topics;
 
+import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.SettingValueParser;
+import io.argosy.admin.format.SizeLimits;
+import io.argosy.broker.state.topic.TopicLimits;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The {@code --ttl} and {@code --dedup-window} options of a topic. */
+/** The options of a topic that apply to each new message. */
 final class MessagePolicyOptions {
 
     @Option(
@@ -21,6 +24,22 @@ final class MessagePolicyOptions {
             description = "How long a message ID that a named producer chose is deduplicated, from 1m to 24h"
                     + " (default: 10m)")
     private @Nullable String dedupWindow;
+
+    @Option(
+            names = "--max-message-bytes",
+            paramLabel = "SIZE",
+            description = "Largest message body or Kafka record batch that the topic accepts, up to 5MiB, or 'none'"
+                    + " (default). The broker's own limits also apply")
+    private @Nullable String maxBytes;
+
+    Optional<Integer> maxBytes() {
+        return Optional.ofNullable(maxBytes)
+                .map(text -> SizeLimits.parse(text)
+                        .filter(bytes -> bytes <= TopicLimits.MESSAGE_BYTES_MAX)
+                        .map(Long::intValue)
+                        .orElseThrow(() -> CommandFailure.usage(
+                                "invalid --max-message-bytes '" + text + "': use a size from 1B to 5MiB, or none")));
+    }
 
     Optional<Long> ttlMillis() {
         return Optional.ofNullable(ttl).map(SettingValueParser::ttlMillis);

@@ -131,6 +131,7 @@ public final class TopicCommand extends ParentCommand {
                     type,
                     messages.ttlMillis().orElse(0L),
                     messages.dedupWindowMillis().orElse(0L),
+                    messages.maxBytes().orElse(0),
                     compaction.settings().orElse(CompactionSettings.getDefaultInstance()),
                     ifNotExists);
         }

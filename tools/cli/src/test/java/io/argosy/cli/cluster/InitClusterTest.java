@@ -6,6 +6,7 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.BrokerConfigFile;
 import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.leader.access.OpenTo;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.cli.Run;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.ClusterSecret;
@@ -39,6 +40,7 @@ final class InitClusterTest {
         assertThat(config.nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:8082", "mq3:8082");
         assertThat(config.hosts().flatMap(HostList::bootstrapAt).orElseThrow()).isBetween(before, Instant.now());
         assertThat(config.listen().peer()).hasToString("0.0.0.0:10912");
+        assertThat(config.topics().whenFull()).isEqualTo(FullLogPolicy.DELETE_OLDEST);
         assertThat(config.openTo()).isEqualTo(OpenTo.THIS_MACHINE);
         assertThat(config.secretFile()).hasToString("/etc/argosy/cluster.secret");
         assertThat(ClusterSecret.load(outputDir().resolve("cluster.secret"))).isNotNull();
@@ -49,7 +51,8 @@ final class InitClusterTest {
 
     @Test
     void deploymentGuideMatchesTheGeneratedFiles() throws IOException {
-        init("--hosts", "mq1,mq2,mq3");
+        init("--hosts", "mq1,mq2,mq3", "--when-full", "refuse");
+        assertThat(readBrokerConfig("g1", "mq1").topics().whenFull()).isEqualTo(FullLogPolicy.REFUSE);
 
         String written = Files.readString(outputDir().resolve("broker-g1.yaml"))
                 .replaceFirst("bootstrap.at: .*", "bootstrap.at: 2027-01-15T09:00:00Z");
@@ -99,6 +102,7 @@ final class InitClusterTest {
             --hosts=a,a                   | invalid --hosts: 'a' occurs twice
             --hosts=a:1,a:2               | invalid --hosts: two hosts would use a:2
             --hosts=a --group=../x        | invalid --group: '../x' is not allowed
+            --hosts=a --when-full=block   | must be delete-oldest or refuse
             --hosts=a --data-dir=data     | must be absolute paths
             --hosts=a --name-servers=a:b  | invalid --name-servers
             """)

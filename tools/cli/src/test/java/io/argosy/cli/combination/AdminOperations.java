@@ -5,10 +5,13 @@ import static io.argosy.cli.combination.Scenario.pick;
 import static io.argosy.cli.combination.TopicModel.QUEUES;
 import static org.apache.kafka.common.IsolationLevel.READ_COMMITTED;
 import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CommandFailure;
 import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerInternals;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.restore.RestoreApplier;
 import io.argosy.cli.backup.Site;
 import io.argosy.cli.combination.TopicModel.Entry;
@@ -24,6 +27,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -49,6 +53,40 @@ final class AdminOperations {
                 .get();
         scenario.model.startOffsets[queue] = offset;
         return "before " + queue + "/" + offset;
+    }
+
+    /** Commits the command of a full storage, and checks the loss of the consumer groups that have an offset in the queue. */
+    static String cutForSpace(Scenario scenario, RandomGenerator random) {
+        TopicModel model = scenario.model;
+        int queue = pick(random, model.entries).queue;
+        long start = model.startOffsets[queue];
+        long offset = scenario.pickOffset(random, queue, READ_UNCOMMITTED);
+        Map<String, Long> expectedLosses = new TreeMap<>();
+        Map.of(scenario.kafkaGroup, model.kafkaOffsets, scenario.pullGroup, model.pullOffsets)
+                .forEach((group, offsets) -> {
+                    Long committed = offsets.get(queue);
+                    if (committed != null) {
+                        expectedLosses.put(
+                                group, lossOf(scenario, group) + Math.max(0, offset - Math.max(start, committed)));
+                    }
+                });
+        var offsets = List.of(new DeleteBefore.StartOffset(scenario.topicId, queue, offset));
+        BrokerInternals.commit(
+                scenario.leader(), new DeleteBefore(scenario.stepMillis, offsets, DeleteBefore.Cause.SPACE));
+        awaitApplied(scenario, scenario.leader().node().readIndex().join());
+        expectedLosses.forEach((group, loss) ->
+                assertThat(lossOf(scenario, group)).as("loss of %s", group).isEqualTo(loss));
+        if (offset > start) {
+            model.startOffsets[queue] = offset;
+            model.cutOffsets[queue] = offset;
+        }
+        return "before " + queue + "/" + offset;
+    }
+
+    private static long lossOf(Scenario scenario, String group) {
+        return stateOf(scenario.leader()).consumerGroups().group(group).orElseThrow().queues().stream()
+                .mapToLong(queue -> queue.deletedUnreadCount())
+                .sum();
     }
 
     static String compact(Scenario scenario, RandomGenerator random) {
@@ -78,15 +116,18 @@ final class AdminOperations {
         setCompaction(scenario, NEVER_MILLIS, NEVER_MILLIS);
         runRetentionUntil(scenario, () -> true);
         // A follower serves pull consumers the replaced values until it has applied the pass.
-        long passIndex = stateOf(scenario.leader()).history().manifest().lastCommandIndex();
+        awaitApplied(scenario, stateOf(scenario.leader()).history().manifest().lastCommandIndex());
+        return removesTombstones ? "and remove tombstones" : "";
+    }
+
+    private static void awaitApplied(Scenario scenario, long index) {
         await().until(() -> IntStream.rangeClosed(1, 3)
                 .allMatch(replica -> scenario.site
                                 .broker(Site.firstGroupReplica(replica))
                                 .node()
                                 .status()
                                 .appliedIndex()
-                        >= passIndex));
-        return removesTombstones ? "and remove tombstones" : "";
+                        >= index));
     }
 
     private static void setCompaction(Scenario scenario, long lagMillis, long deleteRetentionMillis) {

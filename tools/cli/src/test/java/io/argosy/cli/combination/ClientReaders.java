@@ -33,8 +33,11 @@ final class ClientReaders {
 
     private ClientReaders() {}
 
-    /** Half of the reads begin inside the queue, and so inside batches and gaps. */
+    /** Half of the reads begin inside the queue, and so inside batches and gaps. Some begin in a cut for space. */
     private static long pickStart(Scenario scenario, RandomGenerator random, int queue, IsolationLevel isolation) {
+        if (scenario.model.cutOffsets[queue] > 0 && random.nextBoolean()) {
+            return random.nextLong(scenario.model.cutOffsets[queue]);
+        }
         return random.nextBoolean()
                 ? scenario.model.startOffsets[queue]
                 : scenario.pickOffset(random, queue, isolation);
@@ -124,6 +127,9 @@ final class ClientReaders {
             long millis = random.nextBoolean() ? 1 : pickSendTime(scenario, random);
             long from = scenario.rocketMq.offsetWithRemoting(RequestCode.GET_OFFSET_BY_TIME, queue, millis);
             assertOffsetOfStoreTime(scenario.model, queue, millis, from);
+            if (millis == 1 && scenario.model.cutOffsets[queue] > 0) {
+                from = 0;
+            }
             assertThat(scenario.rocketMq.pullWithRemoting(queue, from))
                     .as("from %d/%d", queue, from)
                     .isEqualTo(textRows(scenario.model.readable(queue, from, READ_COMMITTED)));

@@ -54,6 +54,7 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("commit a pull offset", 4, HAS_MESSAGES, ClientOperations::commitPullOffset),
             new Operation("delete Kafka offsets", 12, HAS_KAFKA_OFFSETS, ClientOperations::deleteKafkaOffsets),
             new Operation("truncate", 14, HAS_MESSAGES, AdminOperations::truncate),
+            new Operation("cut for space", 14, HAS_MESSAGES, AdminOperations::cutForSpace),
             new Operation("compact", 14, HAS_MESSAGES, AdminOperations::compact),
             new Operation("move to history", 6, HAS_MESSAGES, AdminOperations::moveToHistory),
             new Operation("delete the topic", 4, HAS_MESSAGES, AdminOperations::deleteTopic),

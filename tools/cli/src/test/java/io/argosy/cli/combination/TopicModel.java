@@ -91,6 +91,7 @@ final class TopicModel {
 
     final List<Entry> entries = new ArrayList<>();
     final long[] startOffsets = new long[QUEUES.size()];
+    final long[] cutOffsets = new long[QUEUES.size()];
     final Map<Integer, Long> kafkaOffsets = new TreeMap<>();
     final Map<Integer, Long> pullOffsets = new TreeMap<>();
     final List<StagedOffset> stagedOffsets = new ArrayList<>();

@@ -13,6 +13,7 @@ import io.argosy.client.TopicOptions;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -80,11 +81,32 @@ final class RetentionSettingsTest extends ClusterPerClass {
         "topic create bad --retention-bytes 0B, from 1B to 1024TiB",
         "topic create bad --retention-bytes 1000, with a unit",
         "topic create bad --retention-bytes 1025TiB, from 1B to 1024TiB",
+        "topic create bad --max-message-bytes 4GiB, from 1B to 5MiB",
         "namespace create bad --storage 1GB, with a unit",
         "namespace alter bad, specify --reserve or --storage"
     })
     void invalidSettingIsRejectedWithItsCause(String command, String cause) {
         assertThat(run(command).assertErrContains(cause).exitCode()).isNotZero();
+    }
+
+    @Test
+    void messageSizeLimitIsSpreadExportedAndRemoved() throws IOException {
+        runOk("topic create small --max-message-bytes 4B");
+        runOk("topic spread small");
+
+        assertThat(runOk("topic list -o json").json().findValuesAsText("maxMessageBytes"))
+                .containsExactly("4", "4");
+        assertThat(runOk("export --sections topics").out()).containsOnlyOnce("max-message-bytes");
+        run("produce small -m large").assertErrContains("allows at most 4");
+        runOk("topic alter small --max-message-bytes none");
+        runOk("produce small -m large");
+    }
+
+    @Test
+    void newTopicOfAFileGetsItsPolicyWhateverTheDefaultOfTheBroker() throws IOException {
+        Path file = Files.writeString(directory.resolve("policy.yaml"), "topics: {logs: {when-full: delete-oldest}}");
+
+        run("apply --dry-run -f", file.toString()).assertOutContains("delete-oldest");
     }
 
     @Test

@@ -59,7 +59,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         CommandFailure.throwUsageErrorIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
                 "nothing to change: specify --retention, --retention-bytes, --when-full, --reserve, --queues, --type,"
-                        + " --ttl, --dedup-window, --cleanup-policy or another compaction setting, --unpin or --permission");
+                        + " --ttl, --dedup-window, --max-message-bytes, --cleanup-policy or another compaction setting,"
+                        + " --unpin or --permission");
         CommandFailure.throwUsageErrorIf(
                 immediately
                         && retention == null

@@ -38,6 +38,7 @@ public record CreateTopic(
         TopicType type,
         long ttlMillis,
         long dedupWindowMillis,
+        int maxMessageBytes,
         CompactionSettings compaction,
         boolean ifNotExists)
         implements ClusterChange {
@@ -154,6 +155,7 @@ public record CreateTopic(
                 .setReserveBytes(reserveBytes)
                 .setTtlMillis(ttlMillis)
                 .setDedupWindowMillis(dedupWindowMillis)
+                .setMaxMessageBytes(maxMessageBytes)
                 .setType(type);
         Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
         if (!compaction.equals(CompactionSettings.getDefaultInstance())) {

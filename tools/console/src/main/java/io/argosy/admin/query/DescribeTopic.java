@@ -60,6 +60,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .column("MOVED", space -> space.usage.formatMovedBytes(), ColumnLayout.PLAIN.withHideOrder(1))
             .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.withHideOrder(2))
             .column("PROTECTED", space -> space.usage.formatUnreadProtection())
+            .column("LAST LOSS", space -> space.usage.recentLossAt(), ColumnLayout.SPARSE.withHideOrder(5))
             .column("OLDEST MESSAGE", space -> space.usage.oldestMessageAt(), ColumnLayout.SPARSE.withHideOrder(4));
 
     /** @param lastPassMillis the end of the last compaction pass; 0 if there was none */

@@ -190,6 +190,11 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                             .filter(millis -> millis != SettingDefaults.DEDUP_WINDOW.toMillis())
                             .map(Durations::format),
                     ColumnLayout.SPARSE.withHideOrder(2))
+            .json("maxMessageBytes", row -> row.valueIfSet(TopicInfo::getMaxMessageBytes))
+            .column(
+                    "MAX MESSAGE",
+                    row -> row.valueIfSet(TopicInfo::getMaxMessageBytes).map(SizeLimits::format),
+                    ColumnLayout.SPARSE.withHideOrder(6))
             .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.withHideOrder(4))
             .columnAndJson(
                     "MESSAGES",

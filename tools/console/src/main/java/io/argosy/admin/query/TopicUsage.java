@@ -26,7 +26,8 @@ public record TopicUsage(Optional<TopicSpace> space) {
             .json("bytesAreLowerBounds", usage -> usage.space.map(TopicSpace::getLowerBound))
             .json("savedBytes", usage -> usage.space.map(TopicSpace::getSavedBytes))
             .json("shareBytes", TopicUsage::protectedUnreadBytesMax)
-            .json("protected", TopicUsage::isUnreadDataProtected);
+            .json("protected", TopicUsage::isUnreadDataProtected)
+            .json("recentLossAt", TopicUsage::recentLossAt);
 
     /**
      * Adds up a topic's figures from its broker groups. If some are unknown, the sizes are lower bounds. The topic is
@@ -51,6 +52,7 @@ public record TopicUsage(Optional<TopicSpace> space) {
                 .filter(millis -> millis != 0)
                 .min()
                 .ifPresent(sum::setOldestMessageMillis);
+        known.stream().mapToLong(TopicSpace::getRecentLossMillis).max().ifPresent(sum::setRecentLossMillis);
         if (parts.stream().allMatch(part -> part.protectedUnreadBytesMax().isPresent())) {
             sum.setShareBytes(sum(known, TopicSpace::getShareBytes));
         }
@@ -79,9 +81,15 @@ public record TopicUsage(Optional<TopicSpace> space) {
     }
 
     Optional<Instant> oldestMessageAt() {
-        return space.map(TopicSpace::getOldestMessageMillis)
-                .filter(millis -> millis != 0)
-                .map(DeletedResource::toInstant);
+        return timeOf(TopicSpace::getOldestMessageMillis);
+    }
+
+    Optional<Instant> recentLossAt() {
+        return timeOf(TopicSpace::getRecentLossMillis);
+    }
+
+    private Optional<Instant> timeOf(ToLongFunction<TopicSpace> field) {
+        return space.map(field::applyAsLong).filter(millis -> millis != 0).map(DeletedResource::toInstant);
     }
 
     private Optional<Long> protectedUnreadBytesMax() {
@@ -115,7 +123,9 @@ public record TopicUsage(Optional<TopicSpace> space) {
     }
 
     String formatUnreadProtection() {
-        return isUnreadDataProtected().map(yes -> yes ? "yes" : "no").orElse(UNKNOWN);
+        return recentLossAt().isPresent()
+                ? "recent loss"
+                : isUnreadDataProtected().map(yes -> yes ? "yes" : "no").orElse(UNKNOWN);
     }
 
     private String formatSize(ToLongFunction<TopicSpace> bytes) {

@@ -7,7 +7,7 @@ import { figures, section } from './layout.js';
 const measured = (topic, value) => (topic.bytesAreLowerBounds ? '≥ ' : '') + size(value);
 const oldest = topic => (topic.oldestMessageAt ? clock(Date.parse(topic.oldestMessageAt)) : topic.retainedBytes === 0 ? noValue() : '–');
 const reserve = topic => (topic.reserveBytes ? size(topic.reserveBytes) : noValue());
-const protection = topic => (topic.protected === undefined ? '–' : topic.protected ? L('yes', '是') : state('late', L('no', '否')));
+const protection = topic => (topic.recentLossAt ? state('late', L('recent loss', '近期有丢失')) : topic.protected === undefined ? '–' : topic.protected ? L('yes', '是') : state('late', L('no', '否')));
 
 export const spaceColumns = [{ en: 'Stored', zh: '存储量', num: true }, { en: 'Unread', zh: '未读量', num: true }, { en: 'Protected', zh: '受保护', less: true }, { en: 'Oldest message', zh: '最早的消息', num: true, less: true }];
 export const spaceCells = topic => [measured(topic, topic.storedBytes), measured(topic, topic.unreadBytes), protection(topic), oldest(topic)];
@@ -18,6 +18,7 @@ export const spaceFigures = topic => topic.storedBytes !== undefined && figures(
   [L('Retained', '保留量'), measured(topic, topic.retainedBytes), topic.oldestMessageAt && L(`Oldest message: ${oldest(topic)}`, `最早的消息：${oldest(topic)}`)],
   [L('Unread', '未读量'), measured(topic, topic.unreadBytes)],
   [L('Unread protected from full storage', '存储写满时未读消息受保护'), protection(topic), topic.shareBytes !== undefined && L(`Share: ${size(topic.shareBytes)}`, `份额：${size(topic.shareBytes)}`)],
+  topic.recentLossAt && [L('Unread messages last deleted', '最近一次删除未读消息'), clock(Date.parse(topic.recentLossAt))],
   [L('Reserve', '预留空间'), reserve(topic), topic.reserveBytes > 0 && L('in each broker group', '每个 Broker 组')],
 ]);
 
@@ -25,4 +26,4 @@ export const spaceFigures = topic => topic.storedBytes !== undefined && figures(
 export const logSection = (logs = []) => logs.length > 0 && section(L('Storage', '存储'), 12,
   table([{ en: 'Broker group', zh: 'Broker 组', wide: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'History files', zh: '历史文件', num: true }, { en: 'Retained', zh: '保留量', num: true }, { en: 'Free', zh: '剩余', num: true }, { en: 'Limit', zh: '上限', num: true, less: true }, { en: 'Reserves used', zh: '预留空间用量', num: true, less: true }, { en: 'Usage', zh: '使用率', less: true }],
     logs.map(log => [log.brokerGroup, size(log.logBytes), size(log.historyBytes), size(log.retainedBytes), size(log.freeBytes), size(log.limitBytes), log.poolBytes ? `${size(log.poolUsedBytes)} / ${size(log.poolBytes)}` : noValue(), bar(Math.min(1, (log.logBytes + log.historyBytes) / Math.max(1, log.limitBytes)), size(log.logBytes + log.historyBytes))]), L('Storage', '存储')),
-  h('p.small', {}, L('The limit covers the log and the history files. While the retained messages fit 70% of it, no topic affects the retention of another. Beyond that, the largest topics lose their oldest messages.', '上限涵盖日志和历史文件。保留的消息不超过上限的 70% 时，各主题的保留互不影响；超过后，最大的主题会失去最早的消息。')));
+  h('p.small', {}, L('The limit covers the log and the history files. While the retained messages fit 70% of it, no topic affects the retention of another. Beyond that, read messages are deleted first, and unread messages of the largest topics last.', '上限涵盖日志和历史文件。保留的消息不超过上限的 70% 时，各主题的保留互不影响；超过后，先删除已读消息，最后才删除最大主题的未读消息。')));

@@ -100,4 +100,17 @@ class ListTopicsTest {
         assertThat(total.formatStoredBytes()).isEqualTo(">=1.0KiB");
         assertThat(total.formatUnreadProtection()).isEqualTo("unknown");
     }
+
+    @Test
+    void recentLossReplacesTheProtectionOfItsRowAndOfTheTotal() {
+        var space = TopicSpace.newBuilder().setIsProtected(true).setRecentLossMillis(5000);
+        Row lost = row("g2", TopicFigures.newBuilder().setSpace(space).build());
+        TopicUsage total = ListTopics.withTotalUsage(List.of(row("g1", 1, 1, true), lost))
+                .get(0)
+                .usageAcrossBrokerGroups();
+
+        assertThat(renderTable(List.of(lost))).contains("recent loss").doesNotContain("yes");
+        assertThat(TopicUsage.JSON_FIELDS.json(total).get("recentLossAt").asText())
+                .isEqualTo("1970-01-01T00:00:05Z");
+    }
 }

@@ -24,6 +24,7 @@ public record FeatureLevelCheck(String setting, int level) {
 
     private static final int DELIVERY_SETTINGS_LEVEL = 18;
     private static final int RETENTION_LEVEL = 21;
+    private static final int MESSAGE_SIZE_LEVEL = 22;
 
     private FeatureLevelCheck(String setting) {
         this(setting, DELIVERY_SETTINGS_LEVEL);
@@ -35,7 +36,11 @@ public record FeatureLevelCheck(String setting, int level) {
             long dedupWindowMillis,
             long retentionMillis,
             long retentionBytes,
+            int maxMessageBytes,
             CompactionSettings compaction) {
+        if (maxMessageBytes != 0) {
+            return new FeatureLevelCheck("a message size limit", MESSAGE_SIZE_LEVEL);
+        }
         if (!SettingDefaults.withDefaults(compaction).equals(SettingDefaults.COMPACTION)) {
             return new FeatureLevelCheck("compaction", RETENTION_LEVEL);
         }
@@ -62,6 +67,7 @@ public record FeatureLevelCheck(String setting, int level) {
                 change.getDedupWindowMillis(),
                 change.getRetentionMillis(),
                 change.getRetentionBytes(),
+                change.getMaxMessageBytes(),
                 change.getCompaction());
     }
 
@@ -72,6 +78,7 @@ public record FeatureLevelCheck(String setting, int level) {
                 topic.getDedupWindowMillis(),
                 topic.getRetentionMillis(),
                 topic.getRetentionBytes(),
+                topic.getMaxMessageBytes(),
                 topic.getCompaction());
     }
 
@@ -82,6 +89,7 @@ public record FeatureLevelCheck(String setting, int level) {
                 topic.getDedupWindowMillis(),
                 topic.getRetentionMillis(),
                 topic.getRetentionBytes(),
+                topic.getMaxMessageBytes(),
                 topic.getCompaction());
     }
 

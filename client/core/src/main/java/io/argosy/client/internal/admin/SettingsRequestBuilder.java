@@ -46,6 +46,9 @@ public final class SettingsRequestBuilder {
                     .setRetentionBytes(newest.getRetentionBytes())
                     .setWhenFull(newest.getWhenFull())
                     .setPermission(newest.getPermission());
+            if (newest.getMaxMessageBytes() != here.getMaxMessageBytes()) {
+                request.setMaxMessageBytes(newest.getMaxMessageBytes());
+            }
             if (newest.hasCompaction()) {
                 request.setCompaction(newest.getCompaction());
             }
