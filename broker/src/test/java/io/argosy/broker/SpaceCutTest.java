@@ -10,6 +10,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.Cause;
 import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.client.Filter;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaRequest;
@@ -106,6 +107,42 @@ final class SpaceCutTest {
             consumer.commitSync();
         }
         assertThat(lossOf(topic)).isEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"14, false", "20, false", "14, true", "20, true"})
+    void pullConsumerContinuesWithBatchesAndWithGrpcPulls(int cut, boolean filters) {
+        String topic = fill(cluster.broker(1), "pull" + cut + filters);
+        try (var client = cluster.client();
+                var consumer = client.pullConsumer(topic)
+                        .filter(filters ? Filter.sql("absent IS NULL") : Filter.ALL)
+                        .longPolling(Duration.ofMillis(200))
+                        .build()) {
+            var queue = client.queues(topic).get(0);
+            consumer.commit(queue, 2);
+            delete(cluster.broker(1), topic, cut, Cause.SPACE);
+
+            consumer.assign(queue, 2);
+            List<Long> offsets = new ArrayList<>();
+            await().pollInSameThread().until(() -> {
+                consumer.poll(Duration.ofMillis(50)).forEach(message -> offsets.add(message.queueOffset()));
+                return consumer.position(queue) == 20;
+            });
+            assertThat(offsets).isEqualTo(offsetsFrom(cut));
+            consumer.commit(queue, 20);
+        }
+        assertThat(lossOf(topic)).isEqualTo(cut - 2);
+    }
+
+    @Test
+    void toolDoesNotSkipSilently() {
+        String topic = fill(cluster.broker(1), "exported");
+        delete(cluster.broker(1), topic, 5, Cause.SPACE);
+        try (var client = cluster.client();
+                var consumer = client.pullConsumer("argosy-cli-reader").build()) {
+            consumer.assign(client.queues(topic).get(0), 2);
+            assertThatThrownBy(() -> consumer.poll(Duration.ofMinutes(1))).hasMessageContaining("OFFSET_NOT_FOUND");
+        }
     }
 
     @Test

@@ -59,15 +59,22 @@ public final class QueueReader {
             boolean mayBeTrimmed,
             LongConsumer onSkip,
             Consumer<ReceivedMessage> target) {
-        return readRetained(
-                () -> reader.beginningOffset(queue),
-                from,
-                mayBeTrimmed,
-                onSkip,
-                position -> readToEnd(reader, queue, position.get(), message -> {
-                    target.accept(message);
-                    position.set(message.queueOffset() + 1);
-                }));
+        return readRetained(() -> reader.beginningOffset(queue), from, mayBeTrimmed, onSkip, position -> {
+            // A deletion for lack of space causes a gap instead of an error.
+            LongConsumer reportGapBefore = offset -> {
+                long begin = mayBeTrimmed && offset > position.get() ? reader.beginningOffset(queue) : 0;
+                if (begin > position.get()) {
+                    onSkip.accept(Math.min(begin, offset));
+                }
+            };
+            long end = readToEnd(reader, queue, position.get(), message -> {
+                reportGapBefore.accept(message.queueOffset());
+                target.accept(message);
+                position.set(message.queueOffset() + 1);
+            });
+            reportGapBefore.accept(end);
+            return end;
+        });
     }
 
     /** @param read reads from the position, and advances the position with each message */

@@ -68,6 +68,11 @@ public interface BatchReader {
         /** Adds the range's messages, which the entry holds, and returns the bytes that they take in the response. */
         int add(ConsecutiveMessageRange range, MessageEntry entry);
 
+        /** Replaces the response with one that moves the client to the offset. Returns false if it must get an error instead. */
+        default boolean skipTo(long offset) {
+            return false;
+        }
+
         /** Returns how many messages at the end of the last range did not fit. The read ends before them. */
         default int omittedCount() {
             return 0;

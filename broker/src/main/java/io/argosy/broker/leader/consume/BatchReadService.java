@@ -128,7 +128,7 @@ final class BatchReadService implements BatchReader {
             // applied the newest messages yet.
             boolean leading = reader.shared.dependencies().leadership().view().isLeader();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
-                return offsetOutOfRangeResult(bounds);
+                return offsetOutOfRangeResult(bounds, sink);
             }
             if (offset >= bounds.stableOffset()) {
                 return Optional.of(new Result(Optional.empty(), offset, bounds, false));
@@ -138,7 +138,7 @@ final class BatchReadService implements BatchReader {
             try {
                 var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
                 if (ranges.isEmpty() || bounds().minOffset() > offset) {
-                    return offsetOutOfRangeResult(bounds()); // The messages were trimmed meanwhile.
+                    return offsetOutOfRangeResult(bounds(), sink); // The messages were trimmed meanwhile.
                 }
                 return load(ranges, Math.min(bytesMax, READ_BYTES_MAX), sink, bounds);
             } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
@@ -147,7 +147,7 @@ final class BatchReadService implements BatchReader {
                 Bounds now = bounds();
                 String text = "this replica does not have the message, another may";
                 return offset < now.minOffset()
-                        ? offsetOutOfRangeResult(now)
+                        ? offsetOutOfRangeResult(now, sink)
                         : error(ErrorCode.HA_NOT_AVAILABLE, text, offset, now);
             }
         }
@@ -183,7 +183,12 @@ final class BatchReadService implements BatchReader {
             return Bounds.of(reader.state.queues(), topicId, queueId);
         }
 
-        private Optional<Result> offsetOutOfRangeResult(Bounds bounds) {
+        private Optional<Result> offsetOutOfRangeResult(Bounds bounds, Sink sink) {
+            long start = bounds.minOffset();
+            if (offset < start && reader.state.queues().wasCutFrom(topicId, queueId, offset) && sink.skipTo(start)) {
+                position.recordRead(offset, start);
+                return Optional.of(new Result(Optional.empty(), start, bounds, false));
+            }
             return error(ErrorCode.OFFSET_NOT_FOUND, bounds.outOfRangeText(offset), bounds.nearest(offset), bounds);
         }
 

@@ -186,6 +186,12 @@ final class PullService implements PullByOffsetApi {
                         validOffset.getAsLong());
                 return;
             }
+            // Tools get the error, so that an export is not silently incomplete.
+            if (nextOffset < min
+                    && shared.queueMessages().wasCutFrom(topic.topicId(), queueId, nextOffset)
+                    && !ResourceNames.isToolConsumerGroup(group)) {
+                nextOffset = min;
+            }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
             if (nextOffset > bounds.maxOffset() && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,

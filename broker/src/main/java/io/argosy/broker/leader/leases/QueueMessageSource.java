@@ -75,6 +75,11 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             }
 
             @Override
+            public boolean wasCutFrom(int topicId, int queueId, long offset) {
+                return index.wasCutFrom(topicId, queueId, offset);
+            }
+
+            @Override
             public long maxOffset(int topicId, int queueId) {
                 return index.maxOffset(topicId, queueId);
             }

@@ -398,8 +398,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             return park(request, cursor, result.bounds());
         }
         int bytes = response.payloadBytes();
-        request.quota.ifPresent(
-                quota -> quota.charge(TrafficDirection.OUT, nextOffset - fetch.getOffset(), bytes, timers.nanoTime()));
+        long count = nextOffset - Math.max(fetch.getOffset(), result.bounds().minOffset());
+        request.quota.ifPresent(quota -> quota.charge(TrafficDirection.OUT, count, bytes, timers.nanoTime()));
         fetchService.recordSentBytes(bytes, result.fromDisk());
         return send(request, response.build(fetch.getCorrelation(), nextOffset, result.bounds()));
     }

@@ -126,6 +126,23 @@ final class OutboundFetchResponse {
             return entryBytes;
         }
 
+        /** Tools, which read without a consumer group, get the error, so that an export is not silently incomplete. */
+        @Override
+        public boolean skipTo(long offset) {
+            if (group.isEmpty()) {
+                return false;
+            }
+            byte[] run = FetchResponse.newBuilder()
+                    .addRuns(Run.newBuilder().setBaseOffset(offset - 1).setCount(1))
+                    .build()
+                    .toByteArray();
+            parts.clear();
+            parts.add(new Part(run, null));
+            partsBytes = run.length;
+            payloadBytes = 0;
+            return true;
+        }
+
         @Override
         public int omittedCount() {
             return omittedCount;

@@ -238,7 +238,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return startOffsets.get(topicId, queueId);
     }
 
-    /** Returns whether a message at or after the offset was deleted for lack of space. Does not block. */
+    @Override
     public boolean wasCutFrom(int topicId, int queueId, long offset) {
         return offset >= 0 && offset < cutOffsets.get(topicId, queueId);
     }

@@ -18,6 +18,11 @@ public interface QueueOffsetRanges {
         return maxOffset(topicId, queueId);
     }
 
+    /** Returns whether a message at or after the offset was deleted for lack of space. Does not block. */
+    default boolean wasCutFrom(int topicId, int queueId, long offset) {
+        return false;
+    }
+
     /** Returns the offset at which the fetches, waits and lookups of a reader end. */
     default long readableEnd(int topicId, int queueId, IsolationLevel isolation) {
         return isolation == IsolationLevel.READ_COMMITTED

@@ -154,11 +154,6 @@ final class RocketMqConnections implements AutoCloseable {
             if (response.code() == RemotingResponseCode.NO_MESSAGE) {
                 return rows;
             }
-            if (response.code() == RemotingResponseCode.OFFSET_MOVED && offset == 0) {
-                offset = Long.parseLong(response.field("nextBeginOffset"));
-                assertThat(offset).isPositive();
-                continue;
-            }
             assertThat(response.code())
                     .as("%s", response)
                     .isIn(RemotingResponseCode.SUCCESS, RemotingResponseCode.NO_MATCHING_MESSAGE);
