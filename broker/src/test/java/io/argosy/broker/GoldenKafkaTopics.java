@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -100,14 +100,16 @@ record GoldenKafkaTopics(Map<String, Object> connection) {
     private static void compact(Broker leader) {
         ReplicatedState state = leader.leader().state();
         int topicId = state.topics().topic(COMPACTED_TOPIC).orElseThrow().topicId();
-        var sizes = new TreeMap<>(Map.of(topicId, new Compactor.TopicSize(0, false)));
+
         long appliedIndex = leader.node().readIndex().join();
         try (var thread = ScheduledTaskThread.create("golden-compaction")) {
             var steps = new JobSteps(thread, leader.leader().proposer());
             var job = new HistoryJob(state, new MessageLog(leader.node()::log), steps, InstantSource.system());
             var compactor = new Compactor(new Compactor.Dependencies(state, job, steps, InstantSource.system()));
+            var unused = compactor.inspect(
+                    Map.of(state.topics().topic(topicId).orElseThrow(), 0L), appliedIndex, () -> true);
             await().until(() -> {
-                steps.start(() -> true, () -> compactor.runStep(sizes, appliedIndex, 0, 1 << 20, () -> true))
+                steps.start(() -> true, () -> compactor.runStep(new TreeSet<>(List.of(topicId)), appliedIndex, 1 << 20))
                         .join();
                 return state.history().manifest().compactionOf(topicId).cleanIndex() > 0;
             });

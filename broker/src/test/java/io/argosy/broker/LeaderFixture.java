@@ -194,7 +194,11 @@ public final class LeaderFixture {
     /** Returns the space monitor for a log of the given capacity. */
     public SpaceMonitor spaceMonitor(LogCapacity capacity, Predicate<String> expired) {
         return new SpaceMonitor(
-                raft, state, new TopicBacklogs(state, expired, InstantSource.system(), () -> 0), capacity);
+                raft,
+                state,
+                new TopicBacklogs(state, expired, InstantSource.system(), () -> 0),
+                RetentionConfig.of(capacity),
+                clock);
     }
 
     /** Makes this a broker group of an older feature level. Only topics may have been created so far. */

@@ -256,7 +256,7 @@ public final class LeaderWiring {
         deletionMonitor = new UnreadDeletionMonitor(
                 state.consumerGroups(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
-        spaceMonitor = new SpaceMonitor(node, state, backlogs, dependencies.retention.capacity());
+        spaceMonitor = new SpaceMonitor(node, state, backlogs, dependencies.retention, clock);
         var retentionDependencies = new LogRetention.Dependencies(
                 node,
                 dependencies.log,
@@ -271,7 +271,7 @@ public final class LeaderWiring {
                 clock);
         retention = new LogRetention(
                 retentionDependencies, spaceGate -> new SavingRetention(retentionDependencies, spaceGate));
-        space = new SpaceReporter(node, dependencies.retention, backlogs, spaceMonitor, state);
+        space = new SpaceReporter(node, backlogs, spaceMonitor, state);
         gate = new TopicSpaceGate(
                 state,
                 backlogs,

@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 
 /**
  * Compacts one topic up to a log index. A round maps the keys of the messages that are not compacted yet, and then rewrites the
@@ -47,7 +46,7 @@ final class CompactionPass {
     private final DirtySection dirty;
     private final KeyOffsetMap map;
     private final long expiredTombstoneIndex;
-    private final BooleanSupplier isCurrent;
+
     private final long startMillis;
     private boolean leavesTombstones;
 
@@ -56,12 +55,7 @@ final class CompactionPass {
     private Phase phase = Phase.MAPPING_KEYS;
     private final Set<Long> doneFileIds = new HashSet<>();
 
-    CompactionPass(
-            Compactor.Dependencies dependencies,
-            TopicView topic,
-            DirtySection dirty,
-            long jobBytes,
-            BooleanSupplier isCurrent) {
+    CompactionPass(Compactor.Dependencies dependencies, TopicView topic, DirtySection dirty, long jobBytes) {
         this.state = dependencies.state();
         this.queues = state.queues();
         this.job = dependencies.job();
@@ -69,21 +63,12 @@ final class CompactionPass {
         this.clock = dependencies.clock();
         this.topic = topic;
         this.dirty = dirty;
-        this.isCurrent = isCurrent;
+
         this.startMillis = clock.millis();
         this.map = new KeyOffsetMap(topic.queueCount(), dirty.offsetCount(), jobBytes);
         this.expiredTombstoneIndex = progress()
                 .expiredTombstoneIndex(clock.millis(), topic.compaction().deleteRetention());
         this.unmappedOffsets = dirty.firstOffsets().clone();
-    }
-
-    TopicView topic() {
-        return topic;
-    }
-
-    /** Returns whether this replica still leads in the term in which the pass began. */
-    boolean isCurrent() {
-        return isCurrent.getAsBoolean();
     }
 
     long elapsedMillis() {
@@ -92,10 +77,6 @@ final class CompactionPass {
 
     boolean isFinished() {
         return phase == Phase.FINISHED;
-    }
-
-    Phase phase() {
-        return phase;
     }
 
     private CompactionProgress progress() {

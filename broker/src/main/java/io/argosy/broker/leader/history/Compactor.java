@@ -6,24 +6,23 @@ import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Optional;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the compaction passes that are due, and runs one at a time. The topics take turns. Runs on the thread of its {@link
- * JobSteps}.
+ * Finds out which compaction passes are due, and runs one at a time. The topics take turns. Runs on the thread of its {@link JobSteps}.
  */
 public final class Compactor {
 
@@ -34,7 +33,7 @@ public final class Compactor {
 
     private static final Duration SMALL_SECTION_WAIT = Duration.ofHours(1);
 
-    /** A busy topic is due again at once. It pauses this long, and, while it has space, as long as its last pass took. */
+    /** A busy topic is due again at once. While it has space, it pauses this long, and as long as its last pass took. */
     private static final Duration PAUSE_MIN = Duration.ofSeconds(5);
 
     /** Also bounds the effect of a clock that jumps. */
@@ -42,30 +41,49 @@ public final class Compactor {
 
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
-    /** From this usage on, and near its limit, a topic has a lower dirty ratio. With its sends rejected, it would never reach its own. */
-    private static final double CROWDED_USAGE = 0.4;
-
-    private static final double CROWDED_DIRTY_RATIO = 0.1;
+    private static final Duration OVERDUE_AFTER = Duration.ofMinutes(30);
 
     public record Dependencies(ReplicatedState state, HistoryJob job, JobSteps steps, InstantSource clock) {}
 
-    /** @param isNearLimit whether the topic may soon reject sends unless a pass shrinks it */
-    public record TopicSize(long retainedBytes, boolean isNearLimit) {}
+    /** Where a topic stands between two passes. */
+    public enum Schedule {
+        NOT_DUE,
+        DUE,
+        RUNNING,
+        /** The last pass has failed, and is not retried yet. */
+        RETRY_DELAY
+    }
 
-    /** @param earlyEndMillis the end for a topic that is near its limit */
-    private record Pause(long earlyEndMillis, long endMillis) {
+    /**
+     * @param dirtyBytes the messages that a pass would examine for the first time
+     * @param lastPassIndex the log index at which this process began the last finished pass
+     * @param hasFailed whether the last attempt has failed
+     * @param isOverdue whether a pass has been due for half an hour, and has not finished
+     */
+    public record TopicState(
+            Schedule schedule, long dirtyBytes, long lastPassIndex, boolean hasFailed, boolean isOverdue) {}
 
-        boolean isActive(TopicSize size, long nowMillis) {
-            return nowMillis < (size.isNearLimit ? earlyEndMillis : endMillis);
+    /** What this process remembers of a topic. It is forgotten when the topic's settings change. */
+    private static final class Passes {
+        final CompactionPolicy policy;
+        long pausedUntilMillis;
+        long dueSinceMillis = Long.MAX_VALUE;
+        long lastPassIndex;
+        boolean hasFailed;
+
+        Passes(CompactionPolicy policy) {
+            this.policy = policy;
         }
     }
 
     private final Dependencies dependencies;
     private final ReplicatedState state;
     private final QueueIndex queues;
-    private final Map<Integer, Pause> pausesByTopicId = new HashMap<>();
+    private final Map<Integer, Passes> passesByTopicId = new HashMap<>();
     private @Nullable CompactionPass pass;
+    private long passIndex;
     private int lastTopicId;
+    private BooleanSupplier isCurrent = () -> false;
 
     public Compactor(Dependencies dependencies) {
         this.dependencies = dependencies;
@@ -83,115 +101,137 @@ public final class Compactor {
     }
 
     /**
-     * Runs the next step, and returns whether there was one.
+     * Returns the state of each topic, by ID. May block on the disk.
      *
-     * @param sizes the size of each topic that may be compacted now, by ID
-     * @param isCurrent tests whether this replica still leads in the same term
+     * @param retainedBytes the topics that may be compacted, with their sizes
+     * @param termIsCurrent tests whether this replica still leads in the same term
      */
-    public CompletableFuture<Boolean> runStep(
-            NavigableMap<Integer, TopicSize> sizes,
-            long appliedIndex,
-            double usedRatio,
-            long jobBytes,
-            BooleanSupplier isCurrent) {
-        if (pass != null && !(pass.isCurrent() && isUnchanged(pass.topic(), sizes))) {
-            pass = null;
+    public Map<Integer, TopicState> inspect(
+            Map<TopicView, Long> retainedBytes, long appliedIndex, BooleanSupplier termIsCurrent) {
+        Map<Integer, CompactionPolicy> policies = new HashMap<>();
+        retainedBytes.keySet().forEach(topic -> policies.put(topic.topicId(), topic.compaction()));
+        passesByTopicId
+                .entrySet()
+                .removeIf(known ->
+                        !isCurrent.getAsBoolean() || !known.getValue().policy.equals(policies.get(known.getKey())));
+        isCurrent = termIsCurrent;
+        pass = passesByTopicId.containsKey(lastTopicId) ? pass : null;
+        Map<Integer, TopicState> states = new HashMap<>();
+        retainedBytes.forEach((topic, bytes) -> states.put(topic.topicId(), inspect(topic, bytes, appliedIndex)));
+        return states;
+    }
+
+    private TopicState inspect(TopicView topic, long retainedBytes, long appliedIndex) {
+        long nowMillis = dependencies.clock.millis();
+        Passes passes = passesByTopicId.computeIfAbsent(topic.topicId(), id -> new Passes(topic.compaction()));
+        CompactionProgress progress = state.history().manifest().compactionOf(topic.topicId());
+        long dirtyBytes = dirtyBytes(queues, topic);
+        long cleanBytes = progress.cleanIndex() == 0 ? 0 : Math.max(0, retainedBytes - dirtyBytes);
+        var rule = new DueRule(topic.compaction(), progress, cleanBytes, nowMillis);
+        // The first test needs no search. Messages from before feature level 16 have no size.
+        long earliestMillis =
+                progress.finishedMillis() - topic.compaction().minLag().toMillis();
+        boolean mayBecomeDue = passes.dueSinceMillis == Long.MAX_VALUE
+                && !isPaused(passes, nowMillis)
+                && rule.isDue(
+                        dirtyBytes, dirtyBytes > 0 || progress.cleanIndex() == 0 ? earliestMillis : Long.MAX_VALUE);
+        if (mayBecomeDue || (dirtyBytes > 0 && holdsMessagesBack(topic))) {
+            try {
+                DirtySection dirty = DirtySection.find(queues, topic, appliedIndex, nowMillis);
+                dirtyBytes = Math.max(0, dirty.endBytes() - progress.cleanBytes());
+                if (mayBecomeDue && rule.isDue(dirtyBytes, dirty.oldestMillis())) {
+                    passes.dueSinceMillis = nowMillis;
+                }
+            } catch (CorruptEntryException e) {
+                onFailure(topic, passes, e);
+            }
         }
+        Schedule schedule = pass != null && lastTopicId == topic.topicId()
+                ? Schedule.RUNNING
+                : passes.hasFailed && isPaused(passes, nowMillis)
+                        ? Schedule.RETRY_DELAY
+                        : passes.hasFailed || passes.dueSinceMillis < Long.MAX_VALUE ? Schedule.DUE : Schedule.NOT_DUE;
+        return new TopicState(
+                schedule,
+                Math.min(dirtyBytes, retainedBytes),
+                passes.lastPassIndex,
+                passes.hasFailed,
+                nowMillis - OVERDUE_AFTER.toMillis() > passes.dueSinceMillis);
+    }
+
+    private boolean holdsMessagesBack(TopicView topic) {
+        return !topic.compaction().minLag().isZero()
+                || IntStream.range(0, topic.queueCount())
+                        .anyMatch(id -> queues.transactions()
+                                .oldestOpen(topic.topicId(), id)
+                                .isPresent());
+    }
+
+    private static boolean isPaused(Passes passes, long nowMillis) {
+        return nowMillis < passes.pausedUntilMillis && passes.pausedUntilMillis <= nowMillis + PAUSE_MAX.toMillis();
+    }
+
+    /** Runs one step of the current pass, or else begins a pass of the next of the inspected topics. */
+    public CompletableFuture<Void> runStep(NavigableSet<Integer> topicIds, long appliedIndex, long jobBytes) {
+        lastTopicId =
+                pass != null ? lastTopicId : Objects.requireNonNullElse(topicIds.higher(lastTopicId), topicIds.first());
+        Passes passes = Objects.requireNonNull(passesByTopicId.get(lastTopicId));
+        TopicView topic = state.topics()
+                .topic(lastTopicId)
+                .filter(found -> found.compaction().equals(passes.policy))
+                .orElseThrow(() -> new JobSteps.InterruptedJobException("a topic has changed"));
         return dependencies
                 .steps
                 .runAfter(0, () -> {
                     if (pass == null) {
-                        pass = nextPass(sizes, appliedIndex, usedRatio, jobBytes, isCurrent);
+                        passIndex = appliedIndex;
+                        pass = new CompactionPass(
+                                dependencies,
+                                topic,
+                                DirtySection.find(queues, topic, appliedIndex, dependencies.clock.millis()),
+                                jobBytes);
                     }
                     CompactionPass current = pass;
-                    return current == null
-                            ? CompletableFuture.completedFuture(false)
-                            : current.runStep(jobBytes).thenApply(done -> {
-                                if (current.isFinished()) {
-                                    pass = null;
-                                    pause(PAUSE_MIN, current.elapsedMillis());
-                                }
-                                return true;
-                            });
+                    return current.runStep(jobBytes).thenRun(() -> {
+                        if (current.isFinished()) {
+                            pass = null;
+                            passes.lastPassIndex = passIndex;
+                            passes.dueSinceMillis = Long.MAX_VALUE;
+                            passes.hasFailed = false;
+                            passes.pausedUntilMillis = dependencies.clock.millis()
+                                    + Math.max(
+                                            PAUSE_MIN.toMillis(),
+                                            Math.min(current.elapsedMillis(), PAUSE_MAX.toMillis()));
+                        }
+                    });
                 })
-                .exceptionally(this::onFailure);
-    }
-
-    private void pause(Duration min, long wantedMillis) {
-        long nowMillis = dependencies.clock.millis();
-        long millis = Math.max(min.toMillis(), Math.min(wantedMillis, PAUSE_MAX.toMillis()));
-        pausesByTopicId.put(lastTopicId, new Pause(nowMillis + min.toMillis(), nowMillis + millis));
-    }
-
-    private boolean isUnchanged(TopicView topic, Map<Integer, TopicSize> compactable) {
-        return compactable.containsKey(topic.topicId())
-                && state.topics()
-                        .topic(topic.topicId())
-                        .map(TopicView::compaction)
-                        .equals(Optional.of(topic.compaction()));
+                .exceptionally(failure -> {
+                    pass = null;
+                    onFailure(topic, passes, failure instanceof CompletionException ? failure.getCause() : failure);
+                    return null;
+                });
     }
 
     /** A topic that cannot be compacted must delay neither the other topics nor the trims. */
-    private boolean onFailure(Throwable failure) {
-        pass = null;
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    private void onFailure(TopicView topic, Passes passes, @Nullable Throwable cause) {
         if (cause instanceof JobSteps.InterruptedJobException || cause instanceof StoreClosedException) {
             throw new CompletionException(cause);
         }
-        pause(RETRY_DELAY, 0);
-        String topic = state.topics().topic(lastTopicId).map(TopicView::name).orElse("");
-        log.warn("cannot compact a topic, retrying in a minute topic={}", topic, cause);
-        return false;
-    }
-
-    private @Nullable CompactionPass nextPass(
-            NavigableMap<Integer, TopicSize> sizes,
-            long appliedIndex,
-            double usedRatio,
-            long jobBytes,
-            BooleanSupplier isCurrent) {
         long nowMillis = dependencies.clock.millis();
-        pausesByTopicId
-                .values()
-                .removeIf(pause -> pause.endMillis <= nowMillis || pause.endMillis > nowMillis + PAUSE_MAX.toMillis());
-        List<Map.Entry<Integer, TopicSize>> inTurn =
-                new ArrayList<>(sizes.tailMap(lastTopicId, false).entrySet());
-        inTurn.addAll(sizes.headMap(lastTopicId, true).entrySet());
-        for (Map.Entry<Integer, TopicSize> next : inTurn) {
-            lastTopicId = next.getKey();
-            TopicView topic = state.topics().topic(lastTopicId).orElse(null);
-            TopicSize size = next.getValue();
-            Pause pause = pausesByTopicId.get(lastTopicId);
-            if (topic == null || (pause != null && pause.isActive(size, nowMillis))) {
-                continue;
-            }
-            CompactionProgress progress = state.history().manifest().compactionOf(lastTopicId);
-            long dirtyBytes = dirtyBytes(queues, topic);
-            long cleanBytes = progress.cleanIndex() == 0 ? 0 : Math.max(0, size.retainedBytes - dirtyBytes);
-            boolean isCrowded = usedRatio >= CROWDED_USAGE || size.isNearLimit;
-            var rule = new DueRule(topic.compaction(), progress, cleanBytes, isCrowded, nowMillis);
-            // The first test needs no search. Messages from before feature level 16 have no size.
-            long earliestMillis =
-                    progress.finishedMillis() - topic.compaction().minLag().toMillis();
-            if (rule.isDue(
-                    dirtyBytes, dirtyBytes > 0 || progress.cleanIndex() == 0 ? earliestMillis : Long.MAX_VALUE)) {
-                DirtySection dirty = DirtySection.find(queues, topic, appliedIndex, nowMillis);
-                if (rule.isDue(dirty.endBytes() - progress.cleanBytes(), dirty.oldestMillis())) {
-                    return new CompactionPass(dependencies, topic, dirty, jobBytes, isCurrent);
-                }
-            }
+        if (!passes.hasFailed || !isPaused(passes, nowMillis)) {
+            passes.hasFailed = true;
+            passes.pausedUntilMillis = nowMillis + RETRY_DELAY.toMillis();
+            log.warn("cannot compact a topic, retrying in a minute topic={}", topic.name(), cause);
         }
-        return null;
     }
 
-    private record DueRule(
-            CompactionPolicy policy, CompactionProgress progress, long cleanBytes, boolean isCrowded, long nowMillis) {
+    private record DueRule(CompactionPolicy policy, CompactionProgress progress, long cleanBytes, long nowMillis) {
 
         boolean isDue(long dirtyBytes, long oldestMillis) {
             long ageMillis = oldestMillis == Long.MAX_VALUE ? -1 : Math.max(0, nowMillis - oldestMillis);
-            double ratio = isCrowded ? Math.min(policy.dirtyRatio(), CROWDED_DIRTY_RATIO) : policy.dirtyRatio();
+
             boolean isDirty = ageMillis >= 0
-                    && dirtyBytes >= ratio * (dirtyBytes + cleanBytes)
+                    && dirtyBytes >= policy.dirtyRatio() * (dirtyBytes + cleanBytes)
                     && (dirtyBytes >= SECTION_BYTES_MIN || ageMillis >= SMALL_SECTION_WAIT.toMillis());
             return isDirty
                     || ageMillis >= policy.maxLagMillis()

@@ -40,12 +40,16 @@ public final class HistoryJob {
     /** A topic with this many bytes in a job gets files of its own, which can be dropped without a rewrite. */
     private static final long OWN_FILES_BYTES = 4 << 20;
 
+    /** The same for a topic that has an eighth of a small job. */
+    private static final long OWN_FILES_BYTES_MIN = 64 << 10;
+
     private final ReplicatedState state;
     private final MessageLog messageLog;
     private final HistoryDirectory directory;
     private final JobSteps steps;
     private final InstantSource clock;
     private final AtomicLong movedBytes = new AtomicLong();
+    private long readBytes;
 
     public HistoryJob(ReplicatedState state, MessageLog messageLog, JobSteps steps, InstantSource clock) {
         this.state = state;
@@ -84,7 +88,13 @@ public final class HistoryJob {
                 Optional.of(progress));
     }
 
+    /** Returns the size of the messages that jobs and passes have read. */
+    public long readBytes() {
+        return readBytes;
+    }
+
     PayloadSorter sorterOf(List<SelectedRange> ranges) {
+        readBytes += ranges.stream().mapToLong(SelectedRange::estimatedBytes).sum();
         return new PayloadSorter(ranges, state.queues(), messageLog, directory);
     }
 
@@ -142,8 +152,10 @@ public final class HistoryJob {
             topicsWithOwnFiles.addAll(separateTopicIds);
             Map<Integer, Long> bytesByTopic = new HashMap<>();
             selected.forEach(each -> bytesByTopic.merge(each.topic().topicId(), each.estimatedBytes(), Long::sum));
+            long eighth =
+                    bytesByTopic.values().stream().mapToLong(Long::longValue).sum() / 8;
             bytesByTopic.forEach((topicId, bytes) -> {
-                if (bytes >= OWN_FILES_BYTES) {
+                if (bytes >= Math.min(OWN_FILES_BYTES, Math.max(OWN_FILES_BYTES_MIN, eighth))) {
                     topicsWithOwnFiles.add(topicId);
                 }
             });

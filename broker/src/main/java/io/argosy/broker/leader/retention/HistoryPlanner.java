@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -29,26 +29,28 @@ final class HistoryPlanner {
     /** An early move leaves this part of the limit in the log, for followers and consumers that lag. */
     private static final double LOG_TAIL_RATIO = 0.1;
 
-    /** Deleted data may take one in this many bytes. Retained messages of 70% then take at most 80% of the limit. */
+    /** Deleted data may take one in this many bytes. */
     private static final int GARBAGE_DIVISOR = 8;
 
     private static final double NEARLY_FULL_GARBAGE_RATIO = 0.02;
 
+    private static final int JOBS_PER_LIMIT = 32;
     private static final long JOB_BYTES_MAX = 256 << 20;
     static final long SMALL_FILE_BYTES = 1 << 20;
     private static final int SMALL_FILES_MAX = 32;
-    private static final long MOVED_BYTES_PER_SECOND = 48 << 20;
-    private static final double SECONDS_PER_JOB = 0.5;
 
     private HistoryPlanner() {}
 
     /** Returns the size of a job, which briefly needs twice as much space. */
-    static long jobBytes(RetentionCheck check) {
-        return Math.min(JOB_BYTES_MAX, (long)
-                (check.limitBytes() * (check.usedRatio() < THRESHOLDS.nearlyFull() ? 0.04 : 0.02)));
+    static long jobBytes(long usableBytes) {
+        return Math.max(1, Math.min(JOB_BYTES_MAX, usableBytes / JOBS_PER_LIMIT));
     }
 
-    static Move planMove(RetentionCheck check, LogSegments log, long movedIndex, List<TopicBacklog> backlogs) {
+    static Move planMove(StorageSnapshot storage) {
+        RetentionCheck check = storage.check();
+        LogSegments log = storage.log();
+        long movedIndex = storage.manifest().movedIndex();
+        List<TopicBacklog> backlogs = storage.topics().policy().backlogs();
         long retainedBytes =
                 backlogs.stream().mapToLong(TopicBacklog::retainedLogBytes).sum();
         // An undeletable backlog leaves the log only by a move, even if its retention is short.
@@ -69,26 +71,42 @@ final class HistoryPlanner {
                 staying.add(backlog);
             }
         }
-        // Both limits advance by whole segments. Otherwise each new entry, even a job's own, would start another job.
-        long beforeTail = log.indexToFreeAtMost(log.bytes() - (long) (LOG_TAIL_RATIO * check.limitBytes()));
-        boolean movesEarly = check.usedRatio() >= THRESHOLDS.earlyMove()
-                && retainedBytes - shortLivedBytes > check.limitBytes() / 100;
-        long wanted = movesEarly ? beforeTail : 0;
-        if (check.indexBySize() > 0) {
-            // One trim frees all that a cut has deleted.
-            long cut = log.indexToFreeAtLeast(log.bytesFreedBy(check.indexBySize()) + check.cutMarginBytes());
-            wanted = Math.max(check.indexBySize(), Math.max(wanted, Math.min(cut, beforeTail)));
+        // The next cut frees the log up to the topics that it shortens fastest, and would leave the others in it.
+        ToDoubleFunction<TopicBacklog> cutFraction =
+                backlog -> storage.lastCut().getOrDefault(backlog.topic().topicId(), 0.0);
+        double fastest = staying.stream().mapToDouble(cutFraction).max().orElse(0);
+        Predicate<TopicBacklog> isCutFast =
+                backlog -> oldestIndex(backlog) > movedIndex && cutFraction.applyAsDouble(backlog) > fastest * 2 / 3;
+        if (check.indexBySize() > 0 && staying.stream().anyMatch(isCutFast)) {
+            staying.removeIf(isCutFast.negate());
         }
 
         // Segments that are being deleted, and entries that are newer than the measurements, are no deleted data.
         long garbageBytes = log.bytesUpTo(check.appliedIndex()) - log.bytesFreedBy(movedIndex) - retainedBytes;
         SegmentSummary first = log.firstKeptBy(movedIndex);
-        long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.limitBytes());
-        if (check.usedRatio() < THRESHOLDS.nearlyFull()) {
-            toleratedBytes = first.bytes() + Math.max(toleratedBytes, log.bytes() / GARBAGE_DIVISOR);
+        long toleratedBytes = (long) (NEARLY_FULL_GARBAGE_RATIO * check.usableBytes());
+        if (!check.isNearlyFull()) {
+            // A long move frees space only at its end, so it begins while there is twice as much free space as deleted
+            // data.
+            long freeBytes = (long) ((THRESHOLDS.full() - check.usedRatio()) * check.usableBytes());
+            toleratedBytes =
+                    Math.max(freeBytes / 2, first.bytes() + Math.max(toleratedBytes, log.bytes() / GARBAGE_DIVISOR));
         }
-        if (check.indexBySize() > 0 && garbageBytes > toleratedBytes) {
+        boolean hasTooMuchGarbage = garbageBytes + storage.bytesHeldForBackup() > toleratedBytes;
+        if (hasTooMuchGarbage) {
             staying.removeIf(backlog -> oldestIndex(backlog) <= first.lastIndex());
+        }
+
+        // Both limits advance by whole segments. Otherwise each new entry, even a job's own, would start another job.
+        long beforeTail = log.indexToFreeAtMost(log.bytes() - (long) (LOG_TAIL_RATIO * check.usableBytes()));
+        boolean movesEarly = check.usedRatio() >= THRESHOLDS.earlyMove()
+                && (hasTooMuchGarbage || retainedBytes - shortLivedBytes > check.usableBytes() / 100);
+        long wanted = movesEarly ? beforeTail : 0;
+        if (check.indexBySize() > 0) {
+            // One trim frees all that a cut has deleted.
+            long cut = log.indexToFreeAtLeast(log.bytesFreedBy(check.indexBySize())
+                    + (long) (SpacePolicy.READ_MARGIN_RATIO * check.usableBytes()));
+            wanted = Math.max(check.indexBySize(), Math.max(wanted, Math.min(cut, beforeTail)));
         }
         long stayingEnd = lastIndexBefore(staying);
         long upToIndex = Math.min(
@@ -100,12 +118,8 @@ final class HistoryPlanner {
                 .filter(backlog -> oldestIndex(backlog) <= upToIndex)
                 .mapToLong(TopicBacklog::retainedLogBytes)
                 .sum();
-        return new Move(upToIndex, Math.min(movingBytes, log.bytesUpTo(stayingEnd)));
-    }
-
-    /** Returns a cautious estimate of the time that moving takes. Each job also waits for several commits and fsyncs. */
-    static double secondsToMove(long bytes, RetentionCheck check) {
-        return (double) bytes / MOVED_BYTES_PER_SECOND + SECONDS_PER_JOB * bytes / Math.max(1, jobBytes(check));
+        long beforeStayingBytes = log.bytesUpTo(stayingEnd) - log.bytesFreedBy(movedIndex) - garbageBytes;
+        return new Move(upToIndex, Math.max(0, Math.min(movingBytes, beforeStayingBytes)));
     }
 
     private static long oldestIndex(TopicBacklog backlog) {
@@ -121,35 +135,45 @@ final class HistoryPlanner {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /**
-     * Returns the files for one job to rewrite: those with the most deleted data, or else many small ones.
-     *
-     * @param retainedBytes the candidates, with the bytes that their retained messages take
-     */
-    static List<HistoryFile> planRewrite(
-            RetentionCheck check, Map<HistoryFile, Long> retainedBytes, boolean shortOfSpace) {
-        ToDoubleFunction<HistoryFile> retainedShare = file ->
-                (double) retainedBytes.getOrDefault(file, 0L) / file.name().sizeBytes();
-        double garbageShare =
-                check.usedRatio() < THRESHOLDS.nearlyFull() ? 1.0 / GARBAGE_DIVISOR : NEARLY_FULL_GARBAGE_RATIO;
-        double shareMax = shortOfSpace ? 1 - garbageShare : 0.5;
-        List<HistoryFile> files = retainedBytes.keySet().stream()
+    /** Returns the files for one job to rewrite: those with the most deleted data, or else many small ones. */
+    static List<HistoryFile> planRewrite(StorageSnapshot storage) {
+        RetentionCheck check = storage.check();
+        List<HistoryFile> candidates = storage.manifest().filesIn(HistoryFile.State.LIVE).stream()
+                .filter(file -> storage.retainedBytesOf(file) > 0
+                        && storage.isBackedUpOrInGap(file)
+                        && !storage.unrewritableFileIds().contains(file.id()))
+                // The next cuts delete the rest of such a file.
+                .filter(file -> check.isNearlyFull()
+                        || file.topics().size() > 1
+                        || !storage.lastCut().containsKey(file.topics().get(0).topicId()))
+                .toList();
+        ToDoubleFunction<HistoryFile> retainedShare =
+                file -> (double) storage.retainedBytesOf(file) / file.name().sizeBytes();
+        long jobBytes = jobBytes(check.usableBytes());
+        long garbageBytes = candidates.stream()
+                .mapToLong(file -> file.name().sizeBytes() - storage.retainedBytesOf(file))
+                .sum();
+        boolean isShort = check.usedRatio() >= THRESHOLDS.reclaim()
+                && garbageBytes > (THRESHOLDS.reclaim() - THRESHOLDS.retained()) * check.usableBytes();
+        double shareMax =
+                1 - (check.isNearlyFull() ? NEARLY_FULL_GARBAGE_RATIO : isShort ? 1.0 / GARBAGE_DIVISOR : 0.5);
+        List<HistoryFile> files = candidates.stream()
                 .filter(file -> retainedShare.applyAsDouble(file) <= shareMax)
                 .sorted(Comparator.comparingDouble(retainedShare).thenComparingLong(HistoryFile::id))
                 .toList();
         if (files.isEmpty()) {
-            long smallBytes = Math.min(SMALL_FILE_BYTES, jobBytes(check) / 4);
-            files = retainedBytes.keySet().stream()
+            long smallBytes = Math.min(SMALL_FILE_BYTES, jobBytes / 4);
+            files = candidates.stream()
                     .filter(file -> file.name().sizeBytes() < smallBytes)
                     .sorted(Comparator.comparingLong(HistoryFile::id))
                     .toList();
             files = files.size() < SMALL_FILES_MAX ? List.of() : files;
         }
         // A rewrite holds the index of all its files in memory.
-        long bytesLeft = Math.min(jobBytes(check), HistoryFileWriter.FILE_BYTES_MAX);
+        long bytesLeft = Math.min(jobBytes, HistoryFileWriter.FILE_BYTES_MAX);
         int count = 0;
         for (; count < files.size() && bytesLeft > 0; count++) {
-            bytesLeft -= retainedBytes.getOrDefault(files.get(count), 0L);
+            bytesLeft -= storage.retainedBytesOf(files.get(count));
         }
         return files.subList(0, count);
     }

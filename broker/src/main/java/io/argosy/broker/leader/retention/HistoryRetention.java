@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.history.HistoryJob;
@@ -9,27 +11,29 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFile.State;
 import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.topic.TopicView;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +49,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private final ReplicatedState state;
     private final QueueIndex queues;
     private final LogSpaceGate gate;
+    private final SendPacer pacer;
     private final JobSteps steps;
     private final RangeSelector selector;
     private final HistoryJob job;
@@ -55,17 +60,25 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     // The last measurement.
     private Set<TopicView> measuredTopics = Set.of();
-    private SpacePolicy policy;
+    private volatile StorageSnapshot.Topics topics;
+
+    private volatile RetentionStep step = RetentionStep.IDLE;
+    private volatile RetentionObstacle obstacle = RetentionObstacle.NONE;
+    private Map<Integer, Double> lastCut = Map.of();
+    private long unreadNeededSinceIndex;
 
     private boolean changed;
+
     private boolean lastMoveFailed;
 
-    HistoryRetention(LogRetention.Dependencies dependencies, LogSpaceGate gate) {
+    HistoryRetention(LogRetention.Dependencies dependencies, LogSpaceGate gate, SendPacer pacer) {
         this.dependencies = dependencies;
         this.state = dependencies.state();
         this.queues = state.queues();
         this.gate = gate;
-        this.policy = new SpacePolicy(dependencies.space().lastLimits(), List.of());
+        this.pacer = pacer;
+        var empty = new SpacePolicy(dependencies.space().lastLimits(), List.of());
+        this.topics = new StorageSnapshot.Topics(empty, Map.of(), false, SpaceShortage.of(empty, Map.of(), false, 0));
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
         this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
@@ -77,39 +90,107 @@ final class HistoryRetention implements RetentionCheck.Handler {
         return job.movedBytes();
     }
 
+    RetentionStep step() {
+        return step;
+    }
+
+    RetentionObstacle obstacle() {
+        return obstacle;
+    }
+
+    boolean hasCompactedTopics() {
+        return !topics.compacted().isEmpty();
+    }
+
+    Map<String, RetentionStatus.CompactionIssue> compactionIssues() {
+        return topics.compactionIssues();
+    }
+
     @Override
     public CompletableFuture<Boolean> handle(RetentionCheck check) {
         return steps.start(check.isCurrent(), () -> {
             changed = false;
+            long readBefore = job.readBytes();
             return drop(state.history().manifest().filesIn(State.STAGED).iterator())
                     .thenCompose(done -> {
-                        measure();
+                        measure(check);
                         return runStepsAfter(RetentionStep.IDLE, check);
                     })
-                    .thenApply(done -> changed);
+                    .thenApply(done -> {
+                        if (job.readBytes() > readBefore) {
+                            pacer.onJobsEnded(job.readBytes() - readBefore, check.nowMillis());
+                        }
+                        return changed;
+                    });
         });
     }
 
-    private void measure() {
+    private void measure(RetentionCheck check) {
         measuredTopics = Set.copyOf(state.topics().allIncludingDeleted());
-        policy = dependencies.space().refresh();
+        SpacePolicy policy = dependencies.space().refresh();
+        Map<TopicView, Long> compactable = new LinkedHashMap<>();
+        for (TopicBacklog backlog : policy.backlogs()) {
+            TopicView topic = backlog.topic();
+            if (topic.compactsAt(check.nowMillis())
+                    && !topic.isDeleted()
+                    && backlog.oldestMessage().isPresent()
+                    && state.savedMessages().bytesOf(topic.topicId()) == 0) {
+                compactable.put(topic, backlog.retainedBytes());
+            }
+        }
+        // The index is newer than the sizes, so that the dirty bytes include every measured message.
+        var compacted =
+                compactor.inspect(compactable, dependencies.raft().status().appliedIndex(), check.isCurrent());
+        boolean isSuspended = queues.isExpirySuspended(check.nowMillis());
+        unreadNeededSinceIndex = topics.shortage().needsUnread() ? unreadNeededSinceIndex : check.appliedIndex();
+        lastCut = check.usedRatio() < THRESHOLDS.earlyMove() ? Map.of() : lastCut;
+        topics = new StorageSnapshot.Topics(
+                policy,
+                compacted,
+                isSuspended,
+                SpaceShortage.of(policy, compacted, isSuspended, unreadNeededSinceIndex));
     }
 
     private CompletableFuture<Void> runStepsAfter(RetentionStep previous, RetentionCheck check) {
         var planner = new RetentionPlanner(snapshot(check));
         RetentionPlanner.Plan plan = planner.next(previous);
-        if (previous.compareTo(RetentionStep.MOVE) < 0
-                && (plan.step() == RetentionStep.IDLE || plan.step().compareTo(RetentionStep.MOVE) >= 0)) {
-            gate.setMoveSeconds(HistoryPlanner.secondsToMove(planner.move().remainingBytes(), check));
+        step = plan.step();
+        // A move makes the measured sizes stale.
+        if (previous.compareTo(RetentionStep.MOVE) < 0) {
+            paceSends(planner);
         }
-        return plan.action() instanceof RetentionAction.Wait
-                ? CompletableFuture.completedFuture(null)
-                : run(plan.action(), check).thenCompose(done -> runStepsAfter(plan.step(), check));
+        if (plan.action() instanceof RetentionAction.Wait wait) {
+            obstacle = changed ? RetentionObstacle.NONE : wait.obstacle();
+            return CompletableFuture.completedFuture(null);
+        }
+        return run(plan.action(), check).thenCompose(done -> runStepsAfter(plan.step(), check));
+    }
+
+    private void paceSends(RetentionPlanner planner) {
+        Map<Integer, Long> topicRates = new HashMap<>();
+        for (TopicBacklog backlog : topics.shortage().urgentTopics()) {
+            // A pass reads new messages twice.
+            double seconds = pacer.secondsFor(2 * backlog.retainedBytes());
+            topics.policy()
+                    .sendLimitOf(backlog)
+                    .filter(limit -> seconds > 0 && limit.freeBytes() > 0)
+                    .ifPresent(
+                            limit -> topicRates.put(backlog.topic().topicId(), (long) (limit.freeBytes() / seconds)));
+        }
+        pacer.setPendingWork(pacer.secondsFor(planner.pendingJobBytes()), topicRates);
     }
 
     private CompletableFuture<Void> run(RetentionAction action, RetentionCheck check) {
-        if (action instanceof RetentionAction.Expire expire) {
-            return deleteMessages(expire.keptBytes(), check);
+        if (action instanceof RetentionAction.SetLimit limit) {
+            return steps.propose(new SetStorageLimit(check.nowMillis(), limit.bytes()), Object.class)
+                    .thenRun(() -> log.info("set the storage limit bytes={}", limit.bytes()));
+        } else if (action instanceof RetentionAction.Expire expire) {
+            return delete(
+                    backlog -> new StartOffsetPlanner(queues).planExpiry(backlog, expire.byAge(), check.nowMillis()),
+                    DeleteBefore.Cause.RETENTION,
+                    check);
+        } else if (action instanceof RetentionAction.Cut cut) {
+            return cut(cut.keptBytes(), check);
         } else if (action instanceof RetentionAction.DropFiles drop) {
             return drop(drop.files().iterator());
         } else if (action instanceof RetentionAction.Move move) {
@@ -123,12 +204,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
         }
         return compactor
                 .runStep(
-                        ((RetentionAction.Compact) action).topics(),
+                        ((RetentionAction.Compact) action).topicIds(),
                         check.appliedIndex(),
-                        check.usedRatio(),
-                        HistoryPlanner.jobBytes(check),
-                        check.isCurrent())
-                .thenAccept(ran -> changed |= ran);
+                        HistoryPlanner.jobBytes(check.usableBytes()))
+                .thenRun(() -> changed = true);
     }
 
     private StorageSnapshot snapshot(RetentionCheck check) {
@@ -146,7 +225,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         }
         return new StorageSnapshot(
                 check,
-                policy,
+                topics,
                 new LogSegments(dependencies.log().segments()),
                 manifest,
                 queues.trimIndex(),
@@ -154,21 +233,44 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 retainedBytes,
                 unrewritable,
                 state.savedMessages().totalBytes(),
-                queues.isExpirySuspended(check.nowMillis()),
-                compactableTopics(check));
+                state.features().isOn(Feature.STORAGE_LIMIT)
+                        ? OptionalLong.of(state.history().storageLimitBytes())
+                        : OptionalLong.empty(),
+                lastCut);
     }
 
     private CompletableFuture<Void> propose(Command command) {
         return steps.propose(command, Object.class).thenAccept(result -> changed |= !Boolean.FALSE.equals(result));
     }
 
-    private CompletableFuture<Void> deleteMessages(Map<Integer, Long> kept, RetentionCheck check) {
-        var planner = new StartOffsetPlanner(queues);
-        List<StartOffset> offsets = new ArrayList<>();
-        for (TopicBacklog backlog : policy.backlogs()) {
-            long keptBytes = kept.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE);
-            offsets.addAll(planner.plan(backlog, keptBytes, policy.reserveOf(backlog), check));
-        }
+    private CompletableFuture<Void> cut(Map<Integer, Long> keptBytes, RetentionCheck check) {
+        Map<Integer, Double> fractions = new HashMap<>();
+        lastCut = fractions;
+        return delete(
+                backlog -> {
+                    Long kept = keptBytes.get(backlog.topic().topicId());
+                    if (kept == null) {
+                        return List.of();
+                    }
+                    fractions.put(backlog.topic().topicId(), 1 - (double) kept / backlog.retainedBytes());
+                    // The next cut of unread messages waits for new passes.
+                    unreadNeededSinceIndex =
+                            kept < backlog.unreadBytes() && !backlog.topic().isDeleted()
+                                    ? check.appliedIndex()
+                                    : unreadNeededSinceIndex;
+                    return new StartOffsetPlanner(queues)
+                            .planCut(backlog, kept, topics.policy().reserveOf(backlog), check.appliedIndex());
+                },
+                state.features().isOn(Feature.SPACE_CUTS) ? DeleteBefore.Cause.SPACE : DeleteBefore.Cause.RETENTION,
+                check);
+    }
+
+    /** A busy topic at a limit always has more to delete, so a deletion alone requests no further round. */
+    private CompletableFuture<Void> delete(
+            Function<TopicBacklog, List<StartOffset>> plan, DeleteBefore.Cause cause, RetentionCheck check) {
+        List<StartOffset> offsets = topics.policy().backlogs().stream()
+                .flatMap(backlog -> plan.apply(backlog).stream())
+                .toList();
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -190,16 +292,9 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     }
                     return steps.awaitOutcome((Consumer<Outcome<Object>> listener) -> new TopicTruncator(
                                     dependencies.proposer(), dependencies.clock())
-                            .deleteBefore(offsets, DeleteBefore.Cause.RETENTION, listener));
+                            .deleteBefore(offsets, cause, listener));
                 })
-                .thenRun(() -> {
-                    // A busy topic at its size limit always has more to delete, so only an unfinished cut continues.
-                    changed |= policy.backlogs().stream()
-                            .anyMatch(
-                                    backlog -> kept.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE)
-                                            < backlog.retainedBytes() / 2);
-                    measure();
-                });
+                .thenRun(() -> measure(check));
     }
 
     private CompletableFuture<Void> drop(Iterator<HistoryFile> files) {
@@ -212,8 +307,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     private CompletableFuture<Void> move(long upToIndex, RetentionCheck check) {
         long movedIndex = queues.movedIndex();
-        RangeSelector.Selection selection =
-                selector.fromLog(state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check));
+        RangeSelector.Selection selection = selector.fromLog(
+                state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check.usableBytes()));
         // The entries before the first retained message can be trimmed even if the disk is too full for a file.
         long unneededIndex = selection.ranges().stream()
                 .mapToLong(selected -> selected.range().logIndex() - 1)
@@ -257,24 +352,6 @@ final class HistoryRetention implements RetentionCheck.Handler {
                                         "trimmed the log upToIndex={} usedPercent={}",
                                         upToIndex,
                                         Math.round(100 * check.usedRatio()))));
-    }
-
-    /** Returns the sizes by topic ID. */
-    private NavigableMap<Integer, Compactor.TopicSize> compactableTopics(RetentionCheck check) {
-        NavigableMap<Integer, Compactor.TopicSize> topics = new TreeMap<>();
-        for (TopicBacklog backlog : policy.backlogs()) {
-            TopicView topic = backlog.topic();
-            if (topic.compactsAt(check.nowMillis())
-                    && !topic.isDeleted()
-                    && backlog.oldestMessage().isPresent()
-                    && state.savedMessages().bytesOf(topic.topicId()) == 0) {
-                boolean isNearLimit = policy.sendLimitOf(backlog)
-                        .filter(limit -> limit.usedBytes() >= limit.freeBytes())
-                        .isPresent();
-                topics.put(topic.topicId(), new Compactor.TopicSize(backlog.retainedBytes(), isNearLimit));
-            }
-        }
-        return topics;
     }
 
     private CompletableFuture<Void> rewrite(List<HistoryFile> files, RetentionCheck check) {

@@ -6,8 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
 /**
- * Determines the storage limit, which covers the log and the history files. It is queried on every retention check, because other files also use the
- * disk.
+ * Determines how large the log and the history files of one replica may be. {@link ReplicaCapacities} derives the storage limit from it.
  */
 @FunctionalInterface
 public interface LogCapacity {
@@ -23,9 +22,9 @@ public interface LogCapacity {
      */
     long logBytesMax(long logBytes, long spareBytes);
 
-    /** Describes for operators what limits the log, and how to raise the limit. */
-    default String describeLimit() {
-        return "disk full: free space on the disk of this replica's data directory, or enlarge that disk";
+    /** Returns the size that the disk allows, regardless of the configuration. */
+    default long diskBytesMax(long logBytes, long spareBytes) {
+        return isFixed() ? Long.MAX_VALUE : logBytesMax(logBytes, spareBytes);
     }
 
     /** Returns whether the limit is configured, instead of following the free disk space. */
@@ -44,18 +43,10 @@ public interface LogCapacity {
             public boolean isFixed() {
                 return true;
             }
-
-            @Override
-            public String describeLimit() {
-                return "log full: it is limited to " + logBytesMax + " bytes; raise raft.maxBytes";
-            }
         };
     }
 
-    /**
-     * Returns a capacity that equals the log's current size plus 90% of the free disk space. This also works if several
-     * replicas share a disk, because the capacity of each log shrinks as the other logs grow.
-     */
+    /** Returns a capacity that equals the log's current size plus 90% of the free disk space. */
     static LogCapacity fromFreeDiskSpace(Disk disk, Path directory) {
         return (logBytes, spareBytes) -> {
             try {

@@ -10,6 +10,7 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.BrokerStateMachine;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
@@ -82,6 +84,9 @@ public final class LogRetention {
     private final ReplicatedState state;
     private final BrokerStateMachine stateMachine;
     private final QueueIndex queues;
+    private final ReplicaCapacities capacities;
+    private final PreTrimCopier copier;
+    private final SendPacer pacer;
     private final LogSpaceGate gate;
     private final HistoryRetention historyRetention;
     private final RetentionCheck.Handler legacyRetention;
@@ -96,8 +101,8 @@ public final class LogRetention {
     /** Whether the last run may have left work. The next check continues it, even if nothing else is due. */
     private volatile boolean runContinues;
 
-    /** The storage limit at the last retention check; 0 until the first. */
-    private volatile long capacityBytes;
+    /** As of the last check; empty until the first. */
+    private volatile Optional<StorageCapacity> lastCapacity = Optional.empty();
 
     private volatile long nextAgeCheckMillis;
 
@@ -128,9 +133,11 @@ public final class LogRetention {
         this.queues = state.queues();
         this.config = dependencies.config;
         this.clock = dependencies.clock;
-        this.gate = new LogSpaceGate(
-                raft, config, () -> dependencies.copier.problem().or(() -> runFailure));
-        this.historyRetention = new HistoryRetention(dependencies, gate);
+        this.capacities = dependencies.space.capacities();
+        this.copier = dependencies.copier;
+        this.pacer = new SendPacer(clock);
+        this.gate = new LogSpaceGate(raft, pacer, this::obstacle);
+        this.historyRetention = new HistoryRetention(dependencies, gate, pacer);
         this.legacyRetention = legacy.apply(gate);
     }
 
@@ -149,6 +156,23 @@ public final class LogRetention {
         return running;
     }
 
+    /** Does not block. */
+    public RetentionStatus status() {
+        return raft.status().isLeader()
+                ? new RetentionStatus(
+                        lastCapacity,
+                        running ? historyRetention.step() : RetentionStep.IDLE,
+                        obstacle(),
+                        historyRetention.compactionIssues())
+                : new RetentionStatus(lastCapacity, RetentionStep.IDLE, RetentionObstacle.NONE, Map.of());
+    }
+
+    private RetentionObstacle obstacle() {
+        return copier.problem().isPresent() || runFailure.isPresent()
+                ? RetentionObstacle.JOB_FAILED
+                : historyRetention.obstacle();
+    }
+
     /** Returns the gate that rejects sends for lack of space. */
     public LogSpaceGate gate() {
         return gate;
@@ -164,16 +188,26 @@ public final class LogRetention {
             bytesSinceLastCheck += entry.frameBytes();
         }
         long trimIndex = queues.trimIndex();
+        long capacityBytes = lastCapacity.map(StorageCapacity::writableBytes).orElse(0L);
         if (bytesSinceLastCheck < (long) (LOG_GROWTH_RATIO_PER_CHECK * capacityBytes) && trimIndex == seenTrimIndex) {
             return false;
         }
         bytesSinceLastCheck = 0;
         seenTrimIndex = trimIndex;
-        if (capacityBytes > 0) {
-            // The previous check may still be running, and sends must not fill the disk meanwhile.
-            gate.onLogMeasured(raft.status().logBytes() + state.localHistory().sizeBytes(), capacityBytes);
-        }
+        // The previous check may still be running, and sends must not fill the disk meanwhile.
+        lastCapacity.ifPresent(capacity -> gate.onLogMeasured(usedBytes(raft.status(), capacity), capacity));
         return true;
+    }
+
+    /** Omits the space that is reserved for one job: the files that are not live yet, or no longer. */
+    private long usedBytes(RaftStatus status, StorageCapacity capacity) {
+        long fileBytes = state.localHistory().sizeBytes();
+        long liveBytes = state.history().manifest().filesIn(HistoryFile.State.LIVE).stream()
+                .mapToLong(file -> file.name().sizeBytes())
+                .sum();
+        return status.logBytes()
+                + Math.max(
+                        Math.min(liveBytes, fileBytes), fileBytes - HistoryPlanner.jobBytes(capacity.writableBytes()));
     }
 
     /**
@@ -182,28 +216,30 @@ public final class LogRetention {
      */
     public void check() {
         deleteDroppedFiles();
+        capacities.poll();
+        StorageCapacity capacity = capacities.measure();
+        lastCapacity = Optional.of(capacity);
         // Read before the size, so that a deletion in between makes the next trim too small instead of too large.
         var segments = new LogSegments(messageLog.segments());
         RaftStatus status = raft.status();
-        long usedBytes = status.logBytes() + state.localHistory().sizeBytes();
-        long limitBytes = Math.max(1, config.capacity().logBytesMax(usedBytes, status.spareSegmentBytes()));
+        long usedBytes = usedBytes(status, capacity);
+        long limitBytes = capacity.writableBytes();
         double usedRatio = (double) usedBytes / limitBytes;
-        capacityBytes = limitBytes;
         shortOfSpace = usedRatio >= THRESHOLDS.reclaim();
-        gate.onLogMeasured(usedBytes, limitBytes);
+        gate.onLogMeasured(usedBytes, capacity);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
         // Only sends fill a segment, so the only one would stay for as long as they are rejected.
         if (gate.rejectionReason().isPresent()
                 && segments.sealed().isEmpty()
                 && segments.bytes() >= ROLLED_LOG_RATIO_MIN * limitBytes
-                && (config.capacity().isFixed() || segments.bytes() >= FULL_DISK_ROLLED_LOG_BYTES_MIN)) {
+                && (limitBytes == capacity.configuredBytes() || segments.bytes() >= FULL_DISK_ROLLED_LOG_BYTES_MIN)) {
             raft.rollSegment();
         }
         if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
             gate.setTrimBlockers(List.of());
         }
         if (!status.isLeader()) {
-            gate.setMoveSeconds(0);
+            pacer.setPendingWork(0, Map.of());
         }
         waitingForBackup &= status.isLeader() && shortOfSpace;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
@@ -213,7 +249,7 @@ public final class LogRetention {
                 && !running
                 && !deletingSegments
                 && !state.backup().current().mode().isFenced()) {
-            runIfDue(status, segments, usedBytes, limitBytes);
+            runIfDue(status, segments, usedBytes, capacity);
         }
     }
 
@@ -313,16 +349,17 @@ public final class LogRetention {
         return more;
     }
 
-    private void runIfDue(RaftStatus status, LogSegments segments, long usedBytes, long limitBytes) {
+    private void runIfDue(RaftStatus status, LogSegments segments, long usedBytes, StorageCapacity capacity) {
+        long limitBytes = capacity.usableBytes();
         long now = clock.millis();
         double usedRatio = (double) usedBytes / limitBytes;
         boolean hasHistoryFiles = state.features().isOn(Feature.HISTORY_FILES);
         boolean expiryIsDue = now >= nextAgeCheckMillis;
         // Measuring all queues is expensive, and deleted data can keep the storage above the trim threshold for long.
-        boolean hasGrown = usedRatio >= THRESHOLDS.earlyMove()
+        boolean hasGrown = (usedRatio >= THRESHOLDS.earlyMove() || historyRetention.hasCompactedTopics())
                 && Math.abs(usedBytes - lastRunUsedBytes) >= LOG_GROWTH_RATIO_PER_CHECK / 2 * limitBytes;
         boolean isIdle = !hasGrown
-                && usedRatio < THRESHOLDS.undeletable()
+                && usedRatio < THRESHOLDS.nearlyFull()
                 && Math.abs(now - lastRunMillis) < IDLE_RUN_INTERVAL_MILLIS;
         if (hasHistoryFiles && !expiryIsDue && !runContinues && !waitingForBackup && isIdle) {
             return;
@@ -331,14 +368,21 @@ public final class LogRetention {
         lastRunUsedBytes = usedBytes;
         long archivedIndex = archivedIndex(state);
         waitingForBackupSinceMillis = waitingForBackup ? waitingForBackupSinceMillis : now;
-        var target = TrimTarget.of(
-                segments, usedBytes, limitBytes, archivedIndex, Math.abs(now - waitingForBackupSinceMillis));
+        long unarchivedFileIndex = state.history().manifest().files().values().stream()
+                .mapToLong(HistoryFile::commitIndex)
+                .filter(index -> index > Math.max(archivedIndex, queues.trimIndex()))
+                .max()
+                .orElse(0);
+        // A backup that already has a gap gains nothing from waiting.
+        long waitedMillis =
+                queues.trimIndex() > archivedIndex ? Long.MAX_VALUE : Math.abs(now - waitingForBackupSinceMillis);
+        var target = TrimTarget.of(segments, usedBytes, limitBytes, archivedIndex, unarchivedFileIndex, waitedMillis);
         waitingForBackup = target.waitsForBackup();
         gate.setTrimWaitsForBackup(waitingForBackup);
         var check = new RetentionCheck(
                 now,
                 status.appliedIndex(),
-                limitBytes,
+                capacity,
                 usedRatio,
                 expiryIsDue,
                 target.indexBySize(),
@@ -356,6 +400,7 @@ public final class LogRetention {
                 .whenComplete((continues, failure) -> {
                     runContinues = failure == null && continues;
                     onRunEnded(check, failure instanceof CompletionException ? failure.getCause() : failure);
+                    pacer.onRoundEnded(now);
                     running = false;
                     if (runContinues) {
                         checkRequester.run();

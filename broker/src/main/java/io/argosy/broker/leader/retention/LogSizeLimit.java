@@ -40,7 +40,7 @@ public final class LogSizeLimit implements LogCapacity {
     }
 
     @Override
-    public String describeLimit() {
-        return capacityWith(maxBytes).describeLimit();
+    public long diskBytesMax(long logBytes, long spareBytes) {
+        return diskCapacity.logBytesMax(logBytes, spareBytes);
     }
 }

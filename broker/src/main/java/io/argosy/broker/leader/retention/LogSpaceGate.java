@@ -27,11 +27,9 @@ public final class LogSpaceGate implements WriteGate {
     /** To avoid flapping, sends resume only this far below the threshold, as a fraction of the log's capacity. */
     private static final double RESUME_SENDS_HYSTERESIS_RATIO = 0.02;
 
-    private static final int SECONDS_TO_FILL_FREE_SPACE = 4;
-
     private final RaftNode raft;
-    private final RetentionConfig config;
-    private final Supplier<Optional<String>> trimProblem;
+    private final SendPacer pacer;
+    private final Supplier<RetentionObstacle> obstacle;
 
     private volatile double logUsedRatio;
     private volatile long bytesUntilFull;
@@ -40,13 +38,10 @@ public final class LogSpaceGate implements WriteGate {
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
     private volatile Map<Integer, WriteBlockedTopic> topicsBlockingTrim = Map.of();
 
-    private volatile double moveSeconds;
-
-    /** @param trimProblem tells why a trim cannot continue, for example at a message that cannot be read */
-    LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
-        this.trimProblem = trimProblem;
+    LogSpaceGate(RaftNode raft, SendPacer pacer, Supplier<RetentionObstacle> obstacle) {
         this.raft = raft;
-        this.config = config;
+        this.pacer = pacer;
+        this.obstacle = obstacle;
     }
 
     @Override
@@ -66,9 +61,8 @@ public final class LogSpaceGate implements WriteGate {
                     + "; unread messages of a topic with --when-full refuse block the trim, and 'argosy cluster status'"
                     + " shows an operator which topic";
         }
-        return trimProblem.get().isPresent()
-                ? reason + "; old entries cannot be moved or copied, and the leader's log has the cause"
-                : reason;
+        String cause = obstacle.get().description();
+        return cause.isEmpty() ? reason : reason + "; " + cause;
     }
 
     /** Returns the topics whose unread messages block the trim. Only the leader knows them. */
@@ -83,17 +77,13 @@ public final class LogSpaceGate implements WriteGate {
 
     /**
      * Returns the rate at which sends may fill the free space, so that it lasts until a trim; empty if no trim is behind. Sends never
-     * wait for the backup, so a trim that does is behind only from the hard threshold.
+     * wait for the backup, so a trim that does is behind only once the storage is nearly full.
      */
-    OptionalLong allowedBytesPerSecond() {
-        double threshold = trimWaitsForBackup ? THRESHOLDS.nearlyFull() : THRESHOLDS.undeletable();
-        double seconds = Math.max(moveSeconds, logUsedRatio < threshold ? 0 : SECONDS_TO_FILL_FREE_SPACE);
-        return seconds == 0 ? OptionalLong.empty() : OptionalLong.of((long) (bytesUntilFull / seconds));
-    }
-
-    /** Records for how long messages must be moved before a trim frees space. */
-    void setMoveSeconds(double seconds) {
-        moveSeconds = seconds;
+    OptionalLong allowedBytesPerSecond(int topicId) {
+        return pacer.rateOf(
+                topicId,
+                bytesUntilFull,
+                logUsedRatio >= (trimWaitsForBackup ? THRESHOLDS.nearlyFull() : THRESHOLDS.reclaim()));
     }
 
     /**
@@ -109,12 +99,13 @@ public final class LogSpaceGate implements WriteGate {
     }
 
     /** Opens or closes the gate for all topics, according to the size of the log. */
-    synchronized void onLogMeasured(long logBytes, long logBytesMax) {
+    synchronized void onLogMeasured(long logBytes, StorageCapacity capacity) {
+        long logBytesMax = capacity.writableBytes();
         double share = (double) logBytes / logBytesMax;
-        bytesUntilFull = (long) (THRESHOLDS.full() * logBytesMax) - logBytes;
+        bytesUntilFull = (long) (THRESHOLDS.full() * capacity.usableBytes()) - logBytes;
         logUsedRatio = share;
         if (logFullError.isEmpty() && share >= THRESHOLDS.full()) {
-            logFullError = Optional.of(config.capacity().describeLimit() + ". The log and the history files have "
+            logFullError = Optional.of(capacity.describeLimit() + ". The log and the history files have "
                     + logBytes + " bytes; at " + (long) (THRESHOLDS.full() * logBytesMax)
                     + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);

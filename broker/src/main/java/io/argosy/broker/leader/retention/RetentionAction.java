@@ -1,16 +1,20 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.state.history.HistoryFile;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
+import java.util.NavigableSet;
 
 /** What the {@link RetentionPlanner} decides. */
 sealed interface RetentionAction {
 
-    /** Applies the topics' own limits, and cuts the topics to sizes, which are given by topic ID. */
-    record Expire(Map<Integer, Long> keptBytes) implements RetentionAction {}
+    record SetLimit(long bytes) implements RetentionAction {}
+
+    /** Applies the topics' size limits and, if requested, their retention periods. */
+    record Expire(boolean byAge) implements RetentionAction {}
+
+    /** @param keptBytes the size to which topics are cut, by topic ID */
+    record Cut(Map<Integer, Long> keptBytes) implements RetentionAction {}
 
     record DropFiles(List<HistoryFile> files) implements RetentionAction {}
 
@@ -23,8 +27,8 @@ sealed interface RetentionAction {
 
     record Rewrite(List<HistoryFile> files) implements RetentionAction {}
 
-    record Compact(NavigableMap<Integer, Compactor.TopicSize> topics) implements RetentionAction {}
+    record Compact(NavigableSet<Integer> topicIds) implements RetentionAction {}
 
     /** Ends the round. */
-    record Wait() implements RetentionAction {}
+    record Wait(RetentionObstacle obstacle) implements RetentionAction {}
 }

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 /**
  * What one check of the leader's storage has found.
  *
- * @param usedRatio the size of the log and the history files, as a fraction of {@code limitBytes}
+ * @param usedRatio the size of the log and the history files, as a fraction of {@link #usableBytes}
  * @param expiryIsDue whether messages are deleted by age in this check
  * @param indexBySize the end of the last segment that must be trimmed if nothing is moved; 0 while there is enough space
  * @param indexByAge the last entry that is too old for the log; 0 if there is none, or if it was not looked up
@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 public record RetentionCheck(
         long nowMillis,
         long appliedIndex,
-        long limitBytes,
+        StorageCapacity capacity,
         double usedRatio,
         boolean expiryIsDue,
         long indexBySize,
@@ -26,11 +26,12 @@ public record RetentionCheck(
         long copyBytesMax,
         BooleanSupplier isCurrent) {
 
-    /** A cut frees this part of the limit beyond the excess, because each cut and its trim visit all queues. */
-    private static final double CUT_MARGIN_RATIO = 0.1;
+    long usableBytes() {
+        return capacity.usableBytes();
+    }
 
-    long cutMarginBytes() {
-        return (long) (CUT_MARGIN_RATIO * limitBytes);
+    boolean isNearlyFull() {
+        return usedRatio >= StorageThresholds.THRESHOLDS.nearlyFull();
     }
 
     /** Acts on a check. */

@@ -2,13 +2,14 @@ package io.argosy.broker.leader.retention;
 
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
+import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFile.State;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.TreeSet;
 
 /** Decides the next action of retention from feature level 21 on (docs/concepts/retention.md). A pure function of the snapshot. */
 record RetentionPlanner(StorageSnapshot storage) {
@@ -24,14 +25,26 @@ record RetentionPlanner(StorageSnapshot storage) {
                 .filter(step -> step.compareTo(previous) > 0)
                 .flatMap(step -> actionOf(step).map(action -> new Plan(step, action)).stream())
                 .findFirst()
-                .orElseGet(() -> new Plan(RetentionStep.IDLE, new RetentionAction.Wait()));
+                .orElseGet(() -> new Plan(RetentionStep.IDLE, new RetentionAction.Wait(obstacle())));
     }
 
     private Optional<? extends RetentionAction> actionOf(RetentionStep step) {
         long movedIndex = storage.manifest().movedIndex();
+        long limitBytes = storage.topics().policy().limits().limitBytes();
+        boolean isLimitKnown = storage.check().capacity().isLimitKnown();
         return switch (step) {
             case IDLE -> Optional.empty();
+            case SET_LIMIT ->
+                Optional.of(new RetentionAction.SetLimit(limitBytes))
+                        .filter(any ->
+                                isLimitKnown && storage.storedLimitBytes().orElse(limitBytes) != limitBytes);
             case EXPIRE -> expire();
+            case CUT ->
+                Optional.of(storage.topics().shortage().keptBytes())
+                        .filter(kept -> !kept.isEmpty()
+                                && isLimitKnown
+                                && storage.storedLimitBytes().orElse(limitBytes) == limitBytes)
+                        .map(RetentionAction.Cut::new);
             case DROP_FILES ->
                 Optional.of(unneededFiles()).filter(files -> !files.isEmpty()).map(RetentionAction.DropFiles::new);
             case MOVE -> Optional.of(move()).filter(move -> move.upToIndex() > movedIndex);
@@ -43,20 +56,24 @@ record RetentionPlanner(StorageSnapshot storage) {
                         .filter(index -> index > storage.trimIndex())
                         .map(RetentionAction.Trim::new);
             case REWRITE ->
-                Optional.of(filesToRewrite())
+                Optional.of(HistoryPlanner.planRewrite(storage))
                         .filter(files -> !files.isEmpty() && hasSpaceForJob())
                         .map(RetentionAction.Rewrite::new);
             case COMPACT ->
-                Optional.of(new RetentionAction.Compact(storage.compactableTopics()))
-                        .filter(any -> movedIndex > 0 && hasSpaceForJob() && !storage.isExpirySuspended());
+                Optional.of(topicsToCompact())
+                        .filter(ids -> !ids.isEmpty() && movedIndex > 0 && hasSpaceForJob())
+                        .map(RetentionAction.Compact::new);
         };
     }
 
+    /** Expired messages wait for the periodic check only while their space is not needed. */
     private Optional<RetentionAction> expire() {
-        return Optional.of(new RetentionAction.Expire(storage.policy()
-                .bytesToKeep(
-                        storage.check().usedRatio() >= THRESHOLDS.reclaim(),
-                        storage.check().cutMarginBytes())));
+        RetentionCheck check = storage.check();
+        boolean byAge = !storage.topics().isExpirySuspended()
+                && (check.expiryIsDue()
+                        || check.usedRatio() >= THRESHOLDS.reclaim()
+                        || storage.topics().shortage().isNear());
+        return Optional.of(new RetentionAction.Expire(byAge));
     }
 
     List<HistoryFile> unneededFiles() {
@@ -68,28 +85,70 @@ record RetentionPlanner(StorageSnapshot storage) {
 
     RetentionAction.Move move() {
         long movedIndex = storage.manifest().movedIndex();
-        RetentionAction.Move move = HistoryPlanner.planMove(
-                storage.check(), storage.log(), movedIndex, storage.policy().backlogs());
+        RetentionAction.Move move = HistoryPlanner.planMove(storage);
         // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up first.
         long upToIndex = movedIndex > storage.trimIndex() ? 0 : Math.max(move.upToIndex(), storage.trimIndex());
         // Compaction waits for the first job, which ends the rules of lower feature levels.
         return new RetentionAction.Move(
-                Math.max(upToIndex, storage.compactableTopics().isEmpty() ? 0 : 1),
+                Math.max(upToIndex, storage.topics().compacted().isEmpty() ? 0 : 1),
                 move.remainingBytes() + (storage.check().indexBySize() > 0 ? storage.savedBytes() : 0));
     }
 
-    private List<HistoryFile> filesToRewrite() {
-        Map<HistoryFile, Long> candidates = storage.manifest().filesIn(State.LIVE).stream()
-                .filter(file -> storage.retainedBytesOf(file) > 0
-                        && storage.isBackedUpOrInGap(file)
-                        && !storage.unrewritableFileIds().contains(file.id()))
-                .collect(Collectors.toMap(file -> file, storage::retainedBytesOf));
-        return HistoryPlanner.planRewrite(
-                storage.check(), candidates, storage.check().usedRatio() >= THRESHOLDS.undeletable());
+    private NavigableSet<Integer> topicsToCompact() {
+        NavigableSet<Integer> ids = new TreeSet<>();
+        storage.topics()
+                .shortage()
+                .urgentTopics()
+                .forEach(backlog -> ids.add(backlog.topic().topicId()));
+        storage.topics().compacted().forEach((id, state) -> {
+            if (state.schedule() == Compactor.Schedule.RUNNING
+                    || (state.schedule() == Compactor.Schedule.DUE
+                            && !storage.topics().isExpirySuspended())) {
+                ids.add(id);
+            }
+        });
+        return ids;
     }
 
-    /** A job needs space until its inputs are deleted, so it waits for those of the previous one. */
+    /**
+     * A job needs space until its inputs are deleted, and there is space for one. It therefore waits for the files that the previous one
+     * has replaced and, in a nearly full storage, for the moves and the trim that free the log. Both are bounded.
+     */
     private boolean hasSpaceForJob() {
-        return storage.manifest().filesIn(State.RETIRED).isEmpty();
+        return storage.manifest().filesIn(State.RETIRED).stream().noneMatch(storage::isBackedUpOrInGap)
+                && !(storage.check().isNearlyFull()
+                        && (waitsForBackup() || actionOf(RetentionStep.MOVE).isPresent()));
+    }
+
+    private boolean waitsForBackup() {
+        return storage.check().indexBySize() > storage.check().deletableIndex();
+    }
+
+    /** Returns an estimate of the bytes that jobs must process before they free space. */
+    long pendingJobBytes() {
+        SpaceShortage shortage = storage.topics().shortage();
+        return move().remainingBytes()
+                + (shortage.defersCut()
+                        ? shortage.urgentTopics().stream()
+                                .mapToLong(TopicBacklog::retainedBytes)
+                                .sum()
+                        : 0);
+    }
+
+    private RetentionObstacle obstacle() {
+        RetentionCheck check = storage.check();
+        long retainedBytes = storage.topics().policy().retainedBytes();
+        if (!check.isNearlyFull()) {
+            return RetentionObstacle.NONE;
+        } else if (waitsForBackup()) {
+            return RetentionObstacle.BACKUP;
+        } else if (retainedBytes <= THRESHOLDS.undeletable() * check.usableBytes()) {
+            return check.indexBySize() <= storage.trimIndex() ? RetentionObstacle.OPEN_SEGMENT : RetentionObstacle.NONE;
+        } else if (retainedBytes <= THRESHOLDS.undeletable() * check.capacity().limitBytes()) {
+            return RetentionObstacle.DISK_SPACE;
+        }
+        return storage.topics().compacted().values().stream().anyMatch(Compactor.TopicState::hasFailed)
+                ? RetentionObstacle.COMPACTION_FAILED
+                : RetentionObstacle.UNDELETABLE_MESSAGES;
     }
 }

@@ -9,7 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.IntFunction;
 
 /**
  * Slows producers that would fill the log before a trim has freed space. Beyond the allowed rate, their responses are delayed, which slows every producer that limits
@@ -23,7 +23,7 @@ public final class SendThrottle {
     /** Well below the 3 s after which RocketMQ's clients retry a send. */
     private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private final Supplier<OptionalLong> allowedBytesPerSecond;
+    private final IntFunction<OptionalLong> allowedBytesPerSecond;
     private final MonotonicScheduler timers;
 
     /** The delayed responses by topic ID, oldest first. */
@@ -41,7 +41,7 @@ public final class SendThrottle {
     private long delayedCount;
 
     /** @param allowedBytesPerSecond see {@link LogSpaceGate#allowedBytesPerSecond} */
-    SendThrottle(Supplier<OptionalLong> allowedBytesPerSecond, MonotonicScheduler timers) {
+    SendThrottle(IntFunction<OptionalLong> allowedBytesPerSecond, MonotonicScheduler timers) {
         this.allowedBytesPerSecond = allowedBytesPerSecond;
         this.timers = timers;
         this.throttledUntilNanos = timers.nanoTime();
@@ -49,7 +49,7 @@ public final class SendThrottle {
 
     /** Runs the response to a stored send now, or later on the timer thread. A topic's responses keep their order. */
     void respond(int topicId, int sizeBytes, Runnable response) {
-        OptionalLong rate = allowedBytesPerSecond.get();
+        OptionalLong rate = allowedBytesPerSecond.apply(topicId);
         long delayNanos = rate.isPresent() ? delayNanos(topicId, sizeBytes, rate.getAsLong()) : 0;
         if (delayNanos <= 0 && !delayedResponses.containsKey(topicId)) {
             response.run();

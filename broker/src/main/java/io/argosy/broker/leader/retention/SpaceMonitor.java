@@ -5,7 +5,7 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftNode;
-import io.argosy.raft.RaftStatus;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,7 +18,7 @@ public final class SpaceMonitor {
 
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private final RaftNode raft;
+    private final ReplicaCapacities capacities;
     private final ReplicatedState state;
     private final TopicBacklogs backlogs;
     private final LogCapacity capacity;
@@ -35,11 +35,12 @@ public final class SpaceMonitor {
     private long lastRefreshNanos;
 
     /** Creates the monitor. Call it before the first entry is applied. */
-    public SpaceMonitor(RaftNode raft, ReplicatedState state, TopicBacklogs backlogs, LogCapacity capacity) {
-        this.raft = raft;
+    public SpaceMonitor(
+            RaftNode raft, ReplicatedState state, TopicBacklogs backlogs, RetentionConfig config, InstantSource clock) {
+        this.capacities = new ReplicaCapacities(raft, state, config, clock);
         this.state = state;
         this.backlogs = backlogs;
-        this.capacity = capacity;
+        this.capacity = config.capacity();
         state.settings().onChange(this::readNamespaces);
         readNamespaces();
     }
@@ -53,13 +54,13 @@ public final class SpaceMonitor {
         return namespaces;
     }
 
+    ReplicaCapacities capacities() {
+        return capacities;
+    }
+
     /** Measures the limits now. */
     public StorageLimits limits() {
-        RaftStatus status = raft.status();
-        // Saved messages count as free space. Otherwise saving them would shrink the pool that they must fit into.
-        long limit = capacity.logBytesMax(
-                status.logBytes() + state.localHistory().sizeBytes(),
-                status.spareSegmentBytes() + state.savedMessages().totalBytes());
+        long limit = capacities.measure().limitBytes();
         limitBytes = limit;
         // A limit that follows the free disk space changes all the time, so the pool shrinks only after it has fallen
         // by a fifth.

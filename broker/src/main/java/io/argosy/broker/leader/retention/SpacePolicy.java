@@ -10,24 +10,30 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * Decides how many bytes each topic keeps when the retained messages do not fit (docs/concepts/retention.md). The largest topics of
- * the largest namespaces are cut to a common size, but no topic below its <i>floor</i>: its undeletable messages, its reserve, or
- * its unread messages if they are among the smallest backlogs. A pure function of its arguments; immutable.
+ * Decides how many bytes each topic keeps when the retained messages do not fit (docs/concepts/retention.md). It deletes in stages:
+ * deleted topics, read messages, and then unread messages. Each stage cuts the largest topics of the largest namespaces to a common
+ * size, but no topic below its <i>floor</i> for that stage. A pure function of its arguments; immutable.
  */
 public final class SpacePolicy {
 
     /** Deletable messages keep this part of the limit, however many undeletable ones there are. */
     private static final double DELETABLE_RATIO_MIN = 0.05;
 
+    /** A cut of read messages frees this part of the limit in addition, because each cut and its trim visit all queues. */
+    static final double READ_MARGIN_RATIO = 0.1;
+
     /** A topic or a namespace, which can be cut to any size down to its floor. */
     private record Claim(long floorBytes, long bytes) {
+
+        static Claim total(Map<Integer, Claim> claims) {
+            return new Claim(sum(claims.values(), Claim::floorBytes), sum(claims.values(), Claim::bytes));
+        }
 
         long keptAt(long level) {
             return Math.max(floorBytes, Math.min(level, bytes));
@@ -42,7 +48,8 @@ public final class SpacePolicy {
     private final Set<Integer> smallBacklogs = new HashSet<>();
     private long unclaimedPoolBytes;
     private final Map<Integer, Long> keptBytes;
-    private final Map<Integer, Long> shareBytes = new HashMap<>();
+    private final Map<Integer, Long> retainedShares;
+    private final Map<Integer, Long> unreadShares;
 
     public SpacePolicy(StorageLimits limits, List<TopicBacklog> all) {
         this.limits = limits;
@@ -58,14 +65,16 @@ public final class SpacePolicy {
                 new SendLimits(limits, all.stream().map(TopicBacklog::topic).toList(), all);
         undeletableBytes = sum(all, TopicBacklog::undeletableBytes);
         chooseSmallBacklogs();
-        keptBytes = keep(budgetBytes(0));
-        estimateShares();
+        keptBytes = keep(THRESHOLDS.retained(), 0, Map.of());
+        retainedShares = estimateShares(this::kept, this::unreadFloor);
+        unreadShares =
+                estimateShares(backlog -> Math.min(kept(backlog), unreadFloor(backlog)), this::smallBacklogFloor);
     }
 
-    private long budgetBytes(long marginBytes) {
+    private long budgetBytes(double ratio, long dirtyBytes) {
         return Math.max(
-                (long) (THRESHOLDS.retained() * limits.limitBytes()) - marginBytes,
-                undeletableBytes + (long) (DELETABLE_RATIO_MIN * limits.limitBytes()));
+                Math.round(ratio * limits.limitBytes()),
+                undeletableBytes - dirtyBytes + (long) (DELETABLE_RATIO_MIN * limits.limitBytes()));
     }
 
     /** Takes the smallest backlogs of each namespace in turn, while they fit into the pool beside the reserves. */
@@ -84,7 +93,8 @@ public final class SpacePolicy {
         }
         ranked.sort(Comparator.comparingLong(Ranked::bytesInNamespaceSoFar));
         long poolBytes = Math.min(
-                limits.poolBytes(), limits.hasHistoryFiles() ? budgetBytes(0) - undeletableBytes : Long.MAX_VALUE);
+                limits.poolBytes(),
+                limits.hasHistoryFiles() ? budgetBytes(THRESHOLDS.retained(), 0) - undeletableBytes : Long.MAX_VALUE);
         unclaimedPoolBytes = Math.max(0, poolBytes - sum(backlogs.values(), this::reserveOf));
         for (Ranked backlog : ranked) {
             if (backlog.bytes <= unclaimedPoolBytes) {
@@ -102,55 +112,73 @@ public final class SpacePolicy {
         return sendLimits.reserveOf(backlog.topic().topicId());
     }
 
-    /** Returns the bytes that each topic keeps, by topic ID. Deleted topics get what the others leave. */
-    private Map<Integer, Long> keep(long budgetBytes) {
-        Map<String, List<Claim>> topicClaims = new HashMap<>();
-        Map<String, Claim> namespaceClaims = new HashMap<>();
-        liveByNamespace.forEach((name, topics) -> {
-            long limitBytes = limits.namespaces().storageLimitBytes(name);
-            List<Claim> claims =
-                    topics.stream().map(topic -> claimOf(topic, true)).toList();
-            // A namespace's own limit takes precedence over the protection of its small backlogs.
-            if (sum(claims, Claim::floorBytes) > limitBytes) {
-                claims = topics.stream().map(topic -> claimOf(topic, false)).toList();
-            }
-            topicClaims.put(name, claims);
-            namespaceClaims.put(
-                    name, new Claim(sum(claims, Claim::floorBytes), Math.min(limitBytes, sum(claims, Claim::bytes))));
-        });
-        long namespaceLevel = levelThatFits(namespaceClaims.values(), budgetBytes);
+    /** Returns the bytes that each topic keeps, by topic ID. A stage runs only while the topics exceed the trigger. */
+    private Map<Integer, Long> keep(double triggerRatio, double marginRatio, Map<Integer, Long> dirtyBytes) {
         Map<Integer, Long> kept = new HashMap<>();
-        liveByNamespace.forEach((name, topics) -> cutToFit(
-                topics,
-                Objects.requireNonNull(topicClaims.get(name)),
-                Objects.requireNonNull(namespaceClaims.get(name)).keptAt(namespaceLevel),
-                kept));
-        List<TopicBacklog> deleted = backlogs.values().stream()
-                .filter(backlog -> backlog.topic().isDeleted())
-                .toList();
-        cutToFit(
-                deleted,
-                deleted.stream()
-                        .map(backlog -> new Claim(0, backlog.retainedBytes()))
-                        .toList(),
-                budgetBytes - sum(namespaceClaims.values(), claim -> claim.keptAt(Long.MAX_VALUE)),
-                kept);
+        backlogs.forEach((id, backlog) -> kept.put(id, backlog.retainedBytes() - dirtyBytes.getOrDefault(id, 0L)));
+        liveByNamespace.forEach((name, topics) -> {
+            // A namespace's own limit takes precedence over the protection of its small backlogs.
+            for (ToLongFunction<TopicBacklog> floor : List.<ToLongFunction<TopicBacklog>>of(
+                    this::unreadFloor, this::smallBacklogFloor, this::lowestFloor)) {
+                kept.putAll(cutToFit(topics, kept, floor, limits.namespaces().storageLimitBytes(name)));
+            }
+        });
+        long dirty = sum(dirtyBytes.values(), bytes -> bytes);
+        record Stage(ToLongFunction<TopicBacklog> floor, double marginRatio) {}
+        for (Stage stage : List.of(
+                new Stage(backlog -> backlog.topic().isDeleted() ? 0 : Long.MAX_VALUE, marginRatio),
+                new Stage(this::unreadFloor, marginRatio),
+                new Stage(this::smallBacklogFloor, 0))) {
+            if (sum(kept.values(), bytes -> bytes) > budgetBytes(triggerRatio, dirty)) {
+                var fitting = cutToFit(backlogs.values(), kept, stage.floor, budgetBytes(THRESHOLDS.retained(), dirty));
+                var withMargin = cutToFit(
+                        backlogs.values(),
+                        kept,
+                        stage.floor,
+                        budgetBytes(THRESHOLDS.retained() - stage.marginRatio, dirty));
+                // The margin takes nothing from a topic that fits its part.
+                kept.replaceAll(
+                        (id, bytes) -> bytes.equals(fitting.get(id)) ? bytes : withMargin.getOrDefault(id, bytes));
+            }
+        }
+        dirtyBytes.forEach((id, bytes) -> kept.merge(id, bytes, Long::sum));
         return kept;
     }
 
-    private Claim claimOf(TopicBacklog backlog, boolean protectsSmallBacklog) {
-        boolean keepsUnread =
-                protectsSmallBacklog && smallBacklogs.contains(backlog.topic().topicId());
-        long floor = Math.max(reserveOf(backlog), keepsUnread ? backlog.unreadBytes() : backlog.undeletableBytes());
-        return new Claim(Math.min(floor, backlog.retainedBytes()), backlog.retainedBytes());
+    /** Returns the bytes that a topic keeps in any case. */
+    private long lowestFloor(TopicBacklog backlog) {
+        return Math.min(backlog.retainedBytes(), Math.max(reserveOf(backlog), backlog.undeletableBytes()));
     }
 
-    private static void cutToFit(
-            List<TopicBacklog> topics, List<Claim> claims, long budgetBytes, Map<Integer, Long> kept) {
-        long level = levelThatFits(claims, budgetBytes);
-        for (int i = 0; i < topics.size(); i++) {
-            kept.put(topics.get(i).topic().topicId(), claims.get(i).keptAt(level));
+    private long smallBacklogFloor(TopicBacklog backlog) {
+        return smallBacklogs.contains(backlog.topic().topicId()) ? unreadFloor(backlog) : lowestFloor(backlog);
+    }
+
+    private long unreadFloor(TopicBacklog backlog) {
+        return Math.max(lowestFloor(backlog), backlog.unreadBytes());
+    }
+
+    /** Returns the sizes by topic ID at which the topics fit the budget, as far as their floors permit. */
+    private Map<Integer, Long> cutToFit(
+            Collection<TopicBacklog> topics,
+            Map<Integer, Long> sizes,
+            ToLongFunction<TopicBacklog> floor,
+            long budgetBytes) {
+        Map<String, Map<Integer, Claim>> byNamespace = new HashMap<>();
+        for (TopicBacklog backlog : topics) {
+            long bytes = sizes.getOrDefault(backlog.topic().topicId(), 0L);
+            byNamespace
+                    .computeIfAbsent(limits.namespaceOf(backlog.topic()), name -> new HashMap<>())
+                    .put(backlog.topic().topicId(), new Claim(Math.min(bytes, floor.applyAsLong(backlog)), bytes));
         }
+        long namespaceLevel =
+                levelThatFits(byNamespace.values().stream().map(Claim::total).toList(), budgetBytes);
+        Map<Integer, Long> kept = new HashMap<>();
+        for (Map<Integer, Claim> claims : byNamespace.values()) {
+            long level = levelThatFits(claims.values(), Claim.total(claims).keptAt(namespaceLevel));
+            claims.forEach((topicId, claim) -> kept.put(topicId, claim.keptAt(level)));
+        }
+        return kept;
     }
 
     /** Returns the largest common size at which the claims fit; 0 if their floors do not. */
@@ -171,30 +199,32 @@ public final class SpacePolicy {
     }
 
     /** A topic can grow into the free space, or until it meets the largest topic or namespace, which shrinks as it grows. */
-    private void estimateShares() {
+    private Map<Integer, Long> estimateShares(ToLongFunction<TopicBacklog> size, ToLongFunction<TopicBacklog> floor) {
+        ToLongFunction<TopicBacklog> cuttable =
+                backlog -> Math.max(0, size.applyAsLong(backlog) - floor.applyAsLong(backlog));
         long freeBytes = Math.max(
-                0, budgetBytes(0) - sum(backlogs.values(), each -> each.topic().isDeleted() ? 0 : kept(each)));
+                0, budgetBytes(THRESHOLDS.retained(), 0) - sum(liveByNamespace.values(), topics -> sum(topics, size)));
         long largestNamespace = liveByNamespace.values().stream()
-                .mapToLong(topics -> sum(topics, this::cuttableBytes))
+                .mapToLong(topics -> sum(topics, cuttable))
                 .max()
                 .orElse(0);
+        Map<Integer, Long> shares = new HashMap<>();
         liveByNamespace.forEach((name, topics) -> {
-            long namespaceBytes = sum(topics, this::kept);
+            long namespaceBytes = sum(topics, size);
             long growth = Math.min(
                     Math.max(freeBytes, (largestNamespace - namespaceBytes) / 2),
                     Math.max(0, limits.namespaces().storageLimitBytes(name) - namespaceBytes));
-            long largest = topics.stream().mapToLong(this::cuttableBytes).max().orElse(0);
-            topics.forEach(backlog -> shareBytes.put(
-                    backlog.topic().topicId(), kept(backlog) + Math.max(growth, (largest - kept(backlog)) / 2)));
+            long largest = topics.stream().mapToLong(cuttable).max().orElse(0);
+            for (TopicBacklog backlog : topics) {
+                long bytes = size.applyAsLong(backlog);
+                shares.put(backlog.topic().topicId(), bytes + Math.max(growth, (largest - bytes) / 2));
+            }
         });
+        return shares;
     }
 
     private long kept(TopicBacklog backlog) {
         return keptBytes.getOrDefault(backlog.topic().topicId(), 0L);
-    }
-
-    private long cuttableBytes(TopicBacklog backlog) {
-        return Math.max(0, kept(backlog) - claimOf(backlog, true).floorBytes);
     }
 
     private static <T> long sum(Collection<T> items, ToLongFunction<T> bytes) {
@@ -217,22 +247,23 @@ public final class SpacePolicy {
     /**
      * Returns the bytes that each topic keeps, by topic ID.
      *
-     * @param shortOfSpace whether the storage limit applies. The limits of namespaces always do
-     * @param marginBytes how far the topics are cut below the limit once they exceed it. A topic that fits its part loses
-     *     nothing, and a protected backlog no unread message
+     * @param dirtyBytes by topic ID, the bytes that a compaction may remove, and for which no other message is deleted
      */
-    Map<Integer, Long> bytesToKeep(boolean shortOfSpace, long marginBytes) {
-        Map<Integer, Long> kept = keep(Long.MAX_VALUE / 2);
-        if (shortOfSpace && !keptBytes.equals(kept)) {
-            Map<Integer, Long> withMargin = keep(budgetBytes(marginBytes));
-            backlogs.forEach((topicId, backlog) -> {
-                if (kept(backlog) < kept.getOrDefault(topicId, 0L)) {
-                    long protectedBytes = isBacklogProtected(backlog) ? backlog.unreadBytes() : 0;
-                    kept.put(topicId, Math.max(protectedBytes, withMargin.getOrDefault(topicId, 0L)));
-                }
-            });
-        }
-        return kept;
+    Map<Integer, Long> bytesToKeep(Map<Integer, Long> dirtyBytes) {
+        return keep(THRESHOLDS.reclaim(), READ_MARGIN_RATIO, dirtyBytes);
+    }
+
+    /** Returns by how much a topic can grow until any topic is cut, or until one loses unread messages; negative beyond that. */
+    ToLongFunction<TopicBacklog> bytesUntilCut(boolean ofUnread) {
+        Map<String, Long> byNamespace = new HashMap<>();
+        liveByNamespace.forEach((name, topics) ->
+                byNamespace.put(name, sum(topics, ofUnread ? this::unreadFloor : TopicBacklog::retainedBytes)));
+        long freeBytes = budgetBytes(THRESHOLDS.reclaim(), 0) - sum(byNamespace.values(), bytes -> bytes);
+        return backlog -> {
+            String name = limits.namespaceOf(backlog.topic());
+            return Math.min(
+                    freeBytes, limits.namespaces().storageLimitBytes(name) - byNamespace.getOrDefault(name, 0L));
+        };
     }
 
     /** Returns whether a lack of space deletes none of the topic's unread messages now. */
@@ -259,7 +290,7 @@ public final class SpacePolicy {
     /** Returns a size up to which the topic keeps all its messages if no other topic changes. */
     long retainableBytes(TopicBacklog backlog) {
         return Math.max(
-                reserveOf(backlog), shareBytes.getOrDefault(backlog.topic().topicId(), 0L));
+                reserveOf(backlog), retainedShares.getOrDefault(backlog.topic().topicId(), 0L));
     }
 
     /** Returns the size at which the topic rejects sends, or else a size up to which it keeps its unread messages. */
@@ -268,11 +299,13 @@ public final class SpacePolicy {
                 + Math.max(
                         reserveOf(backlog),
                         smallBacklogs.contains(backlog.topic().topicId()) ? backlog.unreadBytes() : 0);
+        long unread = Math.max(
+                reserveOf(backlog), unreadShares.getOrDefault(backlog.topic().topicId(), 0L));
         return sendLimitOf(backlog)
                 .map(SendLimits.Limit::limitBytes)
                 .orElseGet(() -> limits.hasHistoryFiles()
                                 && limits.namespaces().storageLimitBytes(limits.namespaceOf(backlog.topic())) < inPool
-                        ? retainableBytes(backlog)
-                        : Math.max(inPool, limits.hasHistoryFiles() ? retainableBytes(backlog) : 0));
+                        ? unread
+                        : Math.max(inPool, limits.hasHistoryFiles() ? unread : 0));
     }
 }

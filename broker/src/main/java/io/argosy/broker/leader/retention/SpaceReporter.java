@@ -18,8 +18,7 @@ import java.util.Optional;
  * Reports the space in the log and the history files, and each topic's use of it, for admin responses and metrics.
  * Any thread may call it. It may block on the disk.
  */
-public record SpaceReporter(
-        RaftNode raft, RetentionConfig config, TopicBacklogs backlogs, SpaceMonitor monitor, ReplicatedState state) {
+public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor monitor, ReplicatedState state) {
 
     /** Reports the current figures, unless measuring is slow; see {@link TopicBacklogs#recentBacklogs}. */
     public Report recentReport() {
@@ -71,8 +70,7 @@ public record SpaceReporter(
         public LogSpace logSpace() {
             RaftStatus status = source.raft.status();
             long historyBytes = source.state.localHistory().sizeBytes();
-            long limitBytes =
-                    source.config.capacity().logBytesMax(status.logBytes() + historyBytes, status.spareSegmentBytes());
+            long limitBytes = policy.limits().limitBytes();
             LogSpace.Builder space = LogSpace.newBuilder()
                     .setHistoryBytes(historyBytes)
                     .setLogBytes(status.logBytes())

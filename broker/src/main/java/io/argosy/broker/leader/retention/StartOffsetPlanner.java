@@ -39,21 +39,25 @@ record StartOffsetPlanner(QueueIndex queues) {
         static final Cut NONE = new Cut(0, 0);
     }
 
-    /**
-     * Returns the start offsets of a topic that must rise.
-     *
-     * @param keptBytes the size to which the topic is cut
-     * @param reserveBytes its reserve
-     */
-    List<StartOffset> plan(TopicBacklog backlog, long keptBytes, long reserveBytes, RetentionCheck check) {
+    /** Returns the start offsets that must rise for a topic's size limit and, if requested, its retention period. */
+    List<StartOffset> planExpiry(TopicBacklog backlog, boolean byAge, long nowMillis) {
+        TopicView topic = backlog.topic();
+        return plan(
+                backlog,
+                byAge ? nowMillis - topic.retentionAt(nowMillis).toMillis() : Long.MIN_VALUE,
+                topic.retentionBytesAt(nowMillis),
+                Cut.NONE);
+    }
+
+    /** Returns the start offsets that must rise to cut a topic to a size. */
+    List<StartOffset> planCut(TopicBacklog backlog, long keptBytes, long reserveBytes, long measuredIndex) {
+        Cut cut = cutOf(backlog, keptBytes, reserveBytes, measuredIndex);
+        return cut.equals(Cut.NONE) ? List.of() : plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut);
+    }
+
+    private List<StartOffset> plan(TopicBacklog backlog, long sinceMillis, long bytesMax, Cut cut) {
         TopicView topic = backlog.topic();
         int topicId = topic.topicId();
-        long now = check.nowMillis();
-        long sinceMillis = check.expiryIsDue() && !queues.isExpirySuspended(now)
-                ? now - topic.retentionAt(now).toMillis()
-                : Long.MIN_VALUE;
-        long bytesMax = topic.retentionBytesAt(now);
-        Cut cut = cutOf(backlog, keptBytes, reserveBytes, check.appliedIndex());
         TopicIndexScanner scanner = queues.scanner(topicId);
         List<StartOffset> offsets = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
@@ -119,11 +123,8 @@ record StartOffsetPlanner(QueueIndex queues) {
 
     /** @param measuredIndex the backlog covers the messages up to this index. Later ones may be unread, although it omits them */
     private Cut cutOf(TopicBacklog backlog, long keptBytes, long reserveBytes, long measuredIndex) {
-        // A cut is an estimate, so it stays clear of the reserve. It takes at most half, in case the disk is full only
-        // briefly.
-        long half = backlog.topic().isDeleted() ? 0 : backlog.retainedBytes() / 2;
-        long excessBytes =
-                backlog.retainedBytes() - Math.max(keptBytes, Math.max(half, reserveBytes + reserveBytes / 8));
+        // A cut is an estimate, so it stays clear of the reserve.
+        long excessBytes = backlog.retainedBytes() - Math.max(keptBytes, reserveBytes + reserveBytes / 8);
         long readBytes = backlog.retainedBytes() - backlog.unreadBytes();
         if (excessBytes <= 0) {
             return Cut.NONE;

@@ -1,11 +1,13 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.history.Compactor;
+import io.argosy.broker.leader.retention.RetentionStatus.CompactionIssue;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
 import java.util.Map;
-import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * All that the {@link RetentionPlanner} knows. Immutable.
@@ -14,11 +16,12 @@ import java.util.Set;
  * @param retainedFileBytes by file ID, the bytes that the retained messages take in the files that readers use
  * @param unrewritableFileIds the files that this replica lacks, or that a rewrite would not shrink
  * @param savedBytes the messages that feature levels below 21 have saved in the state store
- * @param compactableTopics the compacted topics that have messages, by ID
+ * @param storedLimitBytes the replicated limit; empty if the feature level has none
+ * @param lastCut by topic ID, the fraction of its messages that the last cut deleted
  */
 record StorageSnapshot(
         RetentionCheck check,
-        SpacePolicy policy,
+        Topics topics,
         LogSegments log,
         HistoryManifest manifest,
         long trimIndex,
@@ -26,8 +29,44 @@ record StorageSnapshot(
         Map<Long, Long> retainedFileBytes,
         Set<Long> unrewritableFileIds,
         long savedBytes,
-        boolean isExpirySuspended,
-        NavigableMap<Integer, Compactor.TopicSize> compactableTopics) {
+        OptionalLong storedLimitBytes,
+        Map<Integer, Double> lastCut) {
+
+    /**
+     * One measurement of all topics.
+     *
+     * @param compacted the compacted topics that have messages, by ID
+     */
+    record Topics(
+            SpacePolicy policy,
+            Map<Integer, Compactor.TopicState> compacted,
+            boolean isExpirySuspended,
+            SpaceShortage shortage) {
+
+        Map<String, CompactionIssue> compactionIssues() {
+            Map<String, CompactionIssue> issues = new TreeMap<>();
+            for (TopicBacklog backlog : policy.backlogs()) {
+                Compactor.TopicState state = compacted.get(backlog.topic().topicId());
+                boolean isPaused = state != null && isExpirySuspended && state.schedule() == Compactor.Schedule.DUE;
+                if (state != null && (state.hasFailed() || isPaused || state.isOverdue())) {
+                    issues.put(
+                            backlog.topic().name(),
+                            state.hasFailed()
+                                    ? CompactionIssue.FAILED
+                                    : isPaused ? CompactionIssue.PAUSED : CompactionIssue.OVERDUE);
+                }
+            }
+            return issues;
+        }
+    }
+
+    /** Returns the size of the deleted data in files that only a trim or the backup can release. */
+    long bytesHeldForBackup() {
+        return manifest.files().values().stream()
+                .filter(file -> !isBackedUpOrInGap(file))
+                .mapToLong(file -> file.name().sizeBytes() - retainedBytesOf(file))
+                .sum();
+    }
 
     long retainedBytesOf(HistoryFile file) {
         return retainedFileBytes.getOrDefault(file.id(), 0L);

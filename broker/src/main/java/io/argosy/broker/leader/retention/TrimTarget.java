@@ -25,14 +25,25 @@ record TrimTarget(long indexBySize, long deletableIndex, boolean waitsForBackup,
     /** How long a trim of more than half of the log waits for the backup. Even a healthy one lacks the newest entries. */
     private static final long BACKUP_WAIT_MILLIS = 5000;
 
-    /** @param waitedMillis the time for which earlier targets have waited for the backup */
-    static TrimTarget of(LogSegments log, long usedBytes, long limitBytes, long archivedIndex, long waitedMillis) {
+    /**
+     * @param unarchivedFileIndex the entry that made the newest file live, if the file must stay until that entry is backed up or trimmed
+     * @param waitedMillis the time for which earlier targets have waited for the backup
+     */
+    static TrimTarget of(
+            LogSegments log,
+            long usedBytes,
+            long limitBytes,
+            long archivedIndex,
+            long unarchivedFileIndex,
+            long waitedMillis) {
         double usedRatio = (double) usedBytes / limitBytes;
         long halfIndex = log.indexToFreeAtMost(log.bytes() / 2);
         DoubleToLongFunction indexToShrinkTo = ratio -> Math.min(
                 log.indexToFreeAtLeast(usedBytes - (long) (ratio * limitBytes)),
                 Math.max(halfIndex, log.indexToFreeAtLeast(1)));
-        long bySize = usedRatio >= THRESHOLDS.reclaim() ? indexToShrinkTo.applyAsLong(THRESHOLDS.retained()) : 0;
+        long bySize = usedRatio < THRESHOLDS.reclaim()
+                ? 0
+                : log.sealed().isEmpty() ? unarchivedFileIndex : indexToShrinkTo.applyAsLong(THRESHOLDS.retained());
         boolean waits = bySize > archivedIndex;
         boolean nearlyFull = usedRatio >= THRESHOLDS.nearlyFull();
         if (nearlyFull && !waits) {

@@ -125,7 +125,9 @@ public interface Command {
         /** Begins or ends a transaction of a Kafka producer, or changes that producer. */
         PRODUCER_TRANSACTION(44),
         /** Changes members of a Kafka consumer group whose partitions the broker assigns. */
-        STORE_MEMBERS(45);
+        STORE_MEMBERS(45),
+        /** Sets the storage limit of the broker group. */
+        STORAGE_LIMIT(46);
 
         private static final Kind[] VALUES = values();
 

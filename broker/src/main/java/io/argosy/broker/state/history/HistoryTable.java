@@ -41,6 +41,7 @@ public final class HistoryTable implements CommandApplier {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private Consumer<CompactionProgress> compactionListener = progress -> {};
     private volatile HistoryManifest visible;
+    private volatile long storageLimitBytes;
 
     /** The applier thread's view, which includes the command that is not written yet. */
     private HistoryManifest applied;
@@ -54,7 +55,10 @@ public final class HistoryTable implements CommandApplier {
         visible = applied;
     }
 
-    private static HistoryManifest load(StateStore store) {
+    private HistoryManifest load(StateStore store) {
+        storageLimitBytes = store.get(KeyRange.STORAGE_LIMIT)
+                .map(value -> ByteBuffer.wrap(value).getLong())
+                .orElse(0L);
         NavigableMap<Long, HistoryFile> files = new TreeMap<>();
         store.scan(KeyRange.HISTORY_FILES, (key, value) -> {
             HistoryFile file = HistoryFile.decode(ByteBuffer.wrap(value));
@@ -80,6 +84,11 @@ public final class HistoryTable implements CommandApplier {
     /** Does not block. */
     public HistoryManifest manifest() {
         return visible;
+    }
+
+    /** Returns the limit for the log and the history files; 0 until a leader has set it. Does not block. */
+    public long storageLimitBytes() {
+        return storageLimitBytes;
     }
 
     /** Registers an action that runs on the applier thread after the manifest has changed. It must not block. */
@@ -165,12 +174,19 @@ public final class HistoryTable implements CommandApplier {
 
     @Override
     public Set<Kind> kinds() {
-        return Set.of(Kind.ADD_FILE, Kind.COMMIT_FILES, Kind.DROP_FILE);
+        return Set.of(Kind.ADD_FILE, Kind.COMMIT_FILES, Kind.DROP_FILE, Kind.STORAGE_LIMIT);
     }
 
     @Override
     public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
+        if (kind == Kind.STORAGE_LIMIT) {
+            storageLimitBytes = SetStorageLimit.decode(payload).limitBytes();
+            writes.put(
+                    KeyRange.STORAGE_LIMIT.start(),
+                    ByteBuffer.allocate(8).putLong(storageLimitBytes).array());
+            return NO_RESULT;
+        }
         if (kind == Kind.ADD_FILE) {
             return add(entry.index(), AddHistoryFile.decode(payload));
         }

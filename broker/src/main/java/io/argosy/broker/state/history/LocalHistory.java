@@ -13,6 +13,9 @@ import java.util.Optional;
 /** Compares the files on this replica's disk with those that its state lists. Thread-safe. */
 public final class LocalHistory implements SharedFiles {
 
+    /** The name under which peers read how much this replica can store. No history file has it. */
+    public static final String CAPACITY_REPORT = "capacity";
+
     /** Sorts after the files of the state store, which the scrubber verifies first. */
     private static final String SCRUB_PREFIX = HistoryDirectory.NAME + "/";
 
@@ -22,6 +25,8 @@ public final class LocalHistory implements SharedFiles {
     private final HistoryDirectory directory;
     private volatile Completeness completeness = new Completeness(-1, -1, false);
 
+    private volatile Optional<ByteBuffer> capacityReport = Optional.empty();
+
     public LocalHistory(HistoryTable table, HistoryDirectory directory) {
         this.table = table;
         this.directory = directory;
@@ -29,6 +34,10 @@ public final class LocalHistory implements SharedFiles {
 
     public HistoryDirectory directory() {
         return directory;
+    }
+
+    public void setCapacityReport(ByteBuffer report) {
+        capacityReport = Optional.of(report);
     }
 
     /** Returns the files in a state that this replica lacks or has found corrupt, by ascending ID. Does not block. */
@@ -66,6 +75,9 @@ public final class LocalHistory implements SharedFiles {
 
     @Override
     public Optional<ByteBuffer> readForPeer(String text, long position, int length) {
+        if (text.equals(CAPACITY_REPORT)) {
+            return capacityReport.map(ByteBuffer::duplicate);
+        }
         try {
             return HistoryFileName.parse(text)
                     .filter(name -> directory.hasIntact(name) && position <= name.sizeBytes() - length)

@@ -44,6 +44,7 @@
  * COMMIT_FILES   expected trim index (8), expected moved index (8), new moved index (8); staged and retired files, each as a
  *                count (4) and IDs (8); if the job compacts, the fields of CompactionProgress in order
  * DROP_FILE      ID (8), 1 if the file is lost (1)
+ * STORAGE_LIMIT  bytes (8), which are stored under the key "l"
  * </pre>
  *
  * <p>The rows of the column family {@code HISTORY}:

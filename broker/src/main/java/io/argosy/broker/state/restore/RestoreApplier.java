@@ -4,6 +4,7 @@ import io.argosy.broker.state.backup.BackupState.TimelineFork;
 import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.pending.TicketNumbering;
@@ -31,13 +32,14 @@ import java.util.Set;
  */
 public final class RestoreApplier implements CommandApplier {
 
-    /** How long time-based retention is suspended after a restore. All replicas must use the same value. */
+    /** How long time-based retention is suspended after a restore, except after a hand-over. All replicas must use the same value. */
     public static final Duration EXPIRY_SUSPENSION = Duration.ofHours(24);
 
     private final ConsumerGroupTable groupTable;
     private final BackupTable backup;
     private final ProducerTransactionTable transactions;
     private final RestorePoints points;
+    private final FeatureLevel features;
     private volatile TicketNumbering tickets = TicketNumbering.UNCHANGED;
     private volatile long expiryResumesMillis;
     private boolean changed;
@@ -53,6 +55,7 @@ public final class RestoreApplier implements CommandApplier {
         this.groupTable = groupTable;
         this.transactions = transactions;
         this.backup = backup;
+        this.features = features;
         reload(store);
     }
 
@@ -97,7 +100,9 @@ public final class RestoreApplier implements CommandApplier {
         groupTable.invalidateReceiptHandles(entry.term() << 32, entryTimeMillis);
         groupTable.markAllFiltersUsed(entryTimeMillis);
         tickets = tickets.withSkip(new TicketNumbering.Skip(lastRestoredIndex, command.pendingMessageTicketShift()));
-        expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
+        if (!command.lossless() || !features.isOn(Feature.STORAGE_LIMIT)) {
+            expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
+        }
         if (points.isEnabled()) {
             points.add(new RestorePoints.Point(entry.index(), entryTimeMillis, Math.toIntExact(entry.term())));
             groupTable.removeKafkaMembers();

@@ -45,7 +45,8 @@ public final class BrokerStateMachine implements StateMachine {
                     Command.Kind.DELETE_BEFORE,
                     Command.Kind.ADD_FILE,
                     Command.Kind.COMMIT_FILES,
-                    Command.Kind.DROP_FILE)
+                    Command.Kind.DROP_FILE,
+                    Command.Kind.STORAGE_LIMIT)
             .map(Command.Kind::code)
             .collect(Collectors.toUnmodifiableSet());
 

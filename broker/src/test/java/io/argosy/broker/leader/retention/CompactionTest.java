@@ -327,23 +327,22 @@ class CompactionTest extends HistoryFixture {
     }
 
     @Test
-    void lowerDirtyRatioAppliesOnceTheTopicFillsHalfOfItsShare() {
+    void passIgnoresTheDirtyRatioOnceTheDirtyBytesEqualTheRestOfTheShare() {
         createTopic(Long.MAX_VALUE);
         String value = "=" + "v".repeat(LIMIT_BYTES / 25);
-        for (int key = 0; key < 6; key++) {
+        for (int key = 0; key < 12; key++) {
             send(key + value);
         }
         settleAfter(HOUR);
         moveAndTrimWholeLog(leader);
         send(0 + value);
         settleAfter(HOUR);
-        assertThat(records().size()).isEqualTo(7);
+        assertThat(records().size()).isEqualTo(13);
 
         send(1 + value);
         settleAfter(HOUR);
 
-        assertThat(usedBytes()).isLessThan(LIMIT_BYTES * 2 / 5);
-        assertThat(records().size()).isEqualTo(6);
+        assertThat(records().size()).isEqualTo(12);
     }
 
     @Test

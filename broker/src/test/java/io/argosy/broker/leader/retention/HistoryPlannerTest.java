@@ -3,9 +3,11 @@ package io.argosy.broker.leader.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.raft.SegmentSummary;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -15,15 +17,39 @@ class HistoryPlannerTest extends HistoryFixture {
     private static final int SEGMENT_BYTES = LIMIT_BYTES / 32;
     private static final int MESSAGES_PER_SEGMENT = SEGMENT_BYTES / MESSAGE_BYTES;
 
-    private RetentionCheck check(double usedRatio, long indexBySize) {
-        long appliedIndex = leader.raft.status().appliedIndex();
-        return new RetentionCheck(
-                now(), appliedIndex, LIMIT_BYTES, usedRatio, false, indexBySize, 0, Long.MAX_VALUE, 0, () -> true);
+    private StorageSnapshot snapshot(
+            double usedRatio, long indexBySize, long movedIndex, Map<Long, Long> retainedFileBytes) {
+        var capacity = new StorageCapacity(LIMIT_BYTES, true, LIMIT_BYTES, LIMIT_BYTES, LIMIT_BYTES);
+        var check = new RetentionCheck(
+                now(),
+                leader.raft.status().appliedIndex(),
+                capacity,
+                usedRatio,
+                false,
+                indexBySize,
+                0,
+                Long.MAX_VALUE,
+                0,
+                () -> true);
+        SpacePolicy policy = leader.spaceMonitor(LogCapacity.fixed(LIMIT_BYTES), group -> false)
+                .refresh();
+        return new StorageSnapshot(
+                check,
+                new StorageSnapshot.Topics(policy, Map.of(), false, SpaceShortage.of(policy, Map.of(), false, 0)),
+                new LogSegments(leader.messageLog.segments()),
+                new HistoryManifest(
+                        movedIndex, 0, leader.state.history().manifest().files(), Map.of()),
+                movedIndex,
+                Long.MAX_VALUE,
+                retainedFileBytes,
+                Set.of(),
+                0,
+                OptionalLong.empty(),
+                Map.of());
     }
 
     private long plannedIndex(double usedRatio, long indexBySize) {
-        var log = new LogSegments(leader.messageLog.segments());
-        return HistoryPlanner.planMove(check(usedRatio, indexBySize), log, 0, TrimFixture.backlogs(leader))
+        return HistoryPlanner.planMove(snapshot(usedRatio, indexBySize, 0, Map.of()))
                 .upToIndex();
     }
 
@@ -78,9 +104,8 @@ class HistoryPlannerTest extends HistoryFixture {
         store(orders, 100);
         leader.raft.rollSegment();
         long segmentEnd = leader.raft.status().lastIndex();
-        var log = new LogSegments(leader.messageLog.segments());
 
-        var move = HistoryPlanner.planMove(check(0.9, segmentEnd), log, movedIndex, TrimFixture.backlogs(leader));
+        var move = HistoryPlanner.planMove(snapshot(0.9, segmentEnd, movedIndex, Map.of()));
 
         assertThat(move.upToIndex()).isEqualTo(segmentEnd);
     }
@@ -90,11 +115,11 @@ class HistoryPlannerTest extends HistoryFixture {
         store(createTopic("ledger", 1, FOREVER), 20);
         TrimFixture.moveAndTrimWholeLog(leader);
         HistoryFile file = files().get(0);
-        Map<HistoryFile, Long> retainedBytes = Map.of(file, file.name().sizeBytes() * 95L / 100);
+        Map<Long, Long> retainedBytes = Map.of(file.id(), file.name().sizeBytes() * 95L / 100);
 
-        assertThat(HistoryPlanner.planRewrite(check(0.84, 0), retainedBytes, true))
+        assertThat(HistoryPlanner.planRewrite(snapshot(0.84, 0, 0, retainedBytes)))
                 .isEmpty();
-        assertThat(HistoryPlanner.planRewrite(check(0.86, 0), retainedBytes, true))
+        assertThat(HistoryPlanner.planRewrite(snapshot(0.86, 0, 0, retainedBytes)))
                 .containsExactly(file);
     }
 }

@@ -178,8 +178,9 @@ class HistoryRetentionTest extends HistoryFixture {
     }
 
     @Test
-    void floodIsNeverMovedWhileAQuietTopicKeepsItsReadMessages() {
-        int quiet = createTopic("quiet", 1, THREE_DAYS);
+    void floodIsNeverMovedWhileAQuietTopicKeepsItsReadMessagesInAReserve() {
+        ReservedTopics.create(leader, "quiet", FullLogPolicy.DELETE_OLDEST, LIMIT_BYTES / 40);
+        int quiet = 1;
         int ledger = createTopic("ledger", 1, FOREVER);
         int flood = createTopic("flood", 1, THREE_DAYS);
         send(quiet, 2);
@@ -205,7 +206,9 @@ class HistoryRetentionTest extends HistoryFixture {
 
         send(flood, 150);
 
-        assertThat(leader.queues.trimCount() - commandsBefore).isBetween(18L, 22L);
+        assertThat(leader.queues.trimCount() - commandsBefore)
+                .as("one cut and one trim per twentieth of the limit")
+                .isBetween(50L, 60L);
     }
 
     @Test

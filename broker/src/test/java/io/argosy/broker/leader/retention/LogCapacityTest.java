@@ -27,11 +27,11 @@ class LogCapacityTest {
 
     @Test
     void adviceMentionsTheSizeSettingOnlyIfItLimitsCapacity() {
-        LogCapacity disk = (logBytes, spareBytes) -> 1000;
-
-        assertThat(new LogSizeLimit(0, disk).describeLimit())
+        assertThat(new StorageCapacity(1000, true, 900, 900, 1000).describeLimit())
                 .startsWith("disk full")
                 .doesNotContain("raft.maxBytes");
-        assertThat(new LogSizeLimit(100, disk).describeLimit()).contains("raft.maxBytes");
+        assertThat(new StorageCapacity(100, true, 100, 100, 100).describeLimit())
+                .contains("raise raft.maxBytes");
+        assertThat(new StorageCapacity(100, true, 50, 100, 100).describeLimit()).contains("other replicas");
     }
 }

@@ -178,9 +178,9 @@ class LogRetentionTest {
         leader.machine.onApplied(retention::isCheckDueAfterApplying);
 
         publish(250);
-        assertThat(retention.gate().allowedBytesPerSecond()).isEmpty();
+        assertThat(retention.gate().allowedBytesPerSecond(1)).isEmpty();
         publish(50);
-        assertThat(retention.gate().allowedBytesPerSecond()).isPresent();
+        assertThat(retention.gate().allowedBytesPerSecond(1)).isPresent();
         assertThat(retention.gate().rejectionReason()).isEmpty();
         publish(60);
         assertThat(retention.gate().rejectionReason()).isPresent();
@@ -378,7 +378,7 @@ class LogRetentionTest {
         assertThat(leader.raft.entries())
                 .filteredOn(entry -> leader.machine.isCommandRequiredForLogTrim(entry.payload()))
                 .extracting(entry -> entry.index() - last)
-                .containsExactly(1L, 2L, 3L);
+                .containsExactly(1L, 2L, 3L, 4L);
         assertThat(leader.queues.trimIndex()).isEqualTo(last);
     }
 
@@ -459,6 +459,7 @@ class LogRetentionTest {
         leader.startAtLevel(level);
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
+        retention.check();
         publish(1);
         long before = leader.raft.entries().size();
         for (int i = 0; i < 100; i++) {
@@ -519,7 +520,7 @@ class LogRetentionTest {
         long logBytesMax = 100 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
         publish(40);
-        while (leader.raft.status().logBytes() < logBytesMax * 3 / 4) {
+        while (leader.raft.status().logBytes() < logBytesMax * 76 / 100) {
             publish(1, 1);
         }
 
@@ -532,7 +533,7 @@ class LogRetentionTest {
     }
 
     @AtEachRetentionLevel
-    void oldestMessagesAreDeletedWhenOtherFilesFillTheDisk(int level) {
+    void oldestMessagesAreDeletedWhenOtherFilesFillTheDiskForAnHour(int level) {
         leader.startAtLevel(level);
         createTopic("orders", Duration.ofDays(3));
         AtomicLong freeBytes = new AtomicLong(1000 * MESSAGE_BYTES);
@@ -542,6 +543,10 @@ class LogRetentionTest {
         assertThat(leader.queues.minOffset(1, 0)).isZero();
 
         freeBytes.set(20 * MESSAGE_BYTES);
+        for (int i = 0; i < 2; i++) {
+            retention.check();
+            advanceTime(Duration.ofHours(2));
+        }
         retention.check();
 
         assertThat(leader.queues.minOffset(1, 0)).isBetween(10L, 60L);

@@ -18,7 +18,7 @@ class SendThrottleTest {
     private long freeBytes = 300 * MIB;
     private int inFlight;
     private final SendThrottle throttle =
-            new SendThrottle(() -> trimIsDue ? OptionalLong.of(freeBytes / 4) : OptionalLong.empty(), timers);
+            new SendThrottle(topicId -> trimIsDue ? OptionalLong.of(freeBytes / 4) : OptionalLong.empty(), timers);
 
     /** Sends 1 MiB per interval to topic 1, with at most 16 MiB in flight. */
     private void produce(int seconds, int intervalMillis) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,7 +23,7 @@ class SpacePolicyTest extends SpaceFixture {
     }
 
     private List<Long> keptBytes() {
-        Map<Integer, Long> kept = policy().bytesToKeep(true, 0);
+        Map<Integer, Long> kept = policy().bytesToKeep(Map.of());
         return topics.stream()
                 .map(topic -> Objects.requireNonNull(kept.get(topic.id)))
                 .toList();
@@ -55,8 +56,8 @@ class SpacePolicyTest extends SpaceFixture {
             }
             assertThat(kept.stream().mapToLong(Long::longValue).sum())
                     .isBetween(
-                            Math.min(policy.retainedBytes(), BUDGET_BYTES - 2L * topics.size()),
-                            Math.max(BUDGET_BYTES, floors + LIMIT_BYTES / 20));
+                            Math.min(policy.retainedBytes(), BUDGET_BYTES - 1000 - 2L * topics.size()),
+                            Math.max(BUDGET_BYTES + 500, floors + LIMIT_BYTES / 20));
         });
     }
 
@@ -65,7 +66,7 @@ class SpacePolicyTest extends SpaceFixture {
         Topic orders = new Topic("orders", BUDGET_BYTES / 2, 0);
         Topic flood = new Topic("flood", BUDGET_BYTES, 0);
 
-        assertThat(policy().bytesToKeep(true, 1000))
+        assertThat(policy().bytesToKeep(Map.of()))
                 .isEqualTo(Map.of(orders.id, BUDGET_BYTES / 2, flood.id, BUDGET_BYTES / 2 - 500));
     }
 
@@ -73,37 +74,55 @@ class SpacePolicyTest extends SpaceFixture {
     void marginTakesNoUnreadMessageOfAProtectedBacklog() {
         Topic clicks = new Topic("clicks", 1000, BUDGET_BYTES - 100);
 
-        assertThat(policy().bytesToKeep(true, 1000)).isEqualTo(Map.of(clicks.id, BUDGET_BYTES - 100));
+        assertThat(policy().bytesToKeep(Map.of())).isEqualTo(Map.of(clicks.id, BUDGET_BYTES - 100));
     }
 
     @Test
-    void marginAppliesOnlyOnceTheTopicsExceedTheBudget() {
-        Topic clicks = new Topic("clicks", BUDGET_BYTES, 0);
-        assertThat(policy().bytesToKeep(true, 300)).containsEntry(clicks.id, BUDGET_BYTES);
-
+    void cutBeginsBeyondThreeQuartersAndHasAMarginOnlyForReadMessages() {
+        Topic clicks = new Topic("clicks", 7500, 0);
+        assertThat(keptBytes()).containsExactly(7500L);
         clicks.readBytes++;
-        assertThat(policy().bytesToKeep(true, 300)).containsEntry(clicks.id, BUDGET_BYTES - 300);
-        assertThat(policy().bytesToKeep(false, 300)).containsEntry(clicks.id, BUDGET_BYTES + 1);
+        assertThat(keptBytes()).containsExactly(6000L);
+        clicks.unreadBytes = 7500;
+        assertThat(keptBytes()).containsExactly(7500L);
+        clicks.unreadBytes++;
+        assertThat(keptBytes()).containsExactly(BUDGET_BYTES);
+    }
+
+    @Test
+    void unreadMessagesAreCutOnlyAfterAllReadOnesOutsideReserves() {
+        forRandomTopics(random -> {
+            List<Long> kept = keptBytes();
+            if (topics.stream().anyMatch(topic -> !topic.deleted && kept.get(topic.id - 1) < topic.unreadBytes)) {
+                topics.forEach(topic -> assertThat(kept.get(topic.id - 1))
+                        .isLessThanOrEqualTo(
+                                topic.deleted
+                                        ? 0
+                                        : topic.forever
+                                                ? topic.bytes()
+                                                : Math.max(topic.unreadBytes, topic.reserveBytes)));
+            }
+        });
     }
 
     @Test
     void largestTopicOfTheLargestNamespaceIsCutFirst() {
         var unused =
-                List.of(new Topic("a%large", 2500, 0), new Topic("a%small", 2000, 0), new Topic("b%only", 2900, 0));
+                List.of(new Topic("a%large", 0, 2700), new Topic("a%small", 0, 2000), new Topic("b%only", 0, 2900));
 
         assertThat(keptBytes()).containsExactly(2100L, 2000L, 2900L);
     }
 
     @Test
     void deletedTopicsKeepOnlyWhatTheOthersLeave() {
-        Topic live = new Topic("live", 6000, 0);
+        Topic live = new Topic("live", 5600, 0);
         Topic gone = new Topic("gone", 0, 2000);
         gone.forever = true;
         gone.deleted = true;
-        assertThat(keptBytes()).containsExactly(6000L, 1000L);
+        assertThat(keptBytes()).containsExactly(5600L, 400L);
 
         live.readBytes = 8000;
-        assertThat(keptBytes()).containsExactly(BUDGET_BYTES, 0L);
+        assertThat(keptBytes()).containsExactly(6000L, 0L);
     }
 
     @Test
@@ -129,7 +148,7 @@ class SpacePolicyTest extends SpaceFixture {
         new Topic("a%ledger", 800, 0).forever = true;
         var unused = List.of(new Topic("a%clicks", 0, 500), new Topic("b%clicks", 3000, 0));
 
-        assertThat(policy().bytesToKeep(false, 300)).isEqualTo(Map.of(1, 800L, 2, 200L, 3, 3000L));
+        assertThat(policy().bytesToKeep(Map.of())).isEqualTo(Map.of(1, 800L, 2, 200L, 3, 3000L));
     }
 
     @Test
@@ -144,7 +163,7 @@ class SpacePolicyTest extends SpaceFixture {
             List<Topic> before = topics.stream().filter(this::isProtected).toList();
 
             hasHistoryFiles = true;
-            Map<Integer, Long> kept = policy().bytesToKeep(true, LIMIT_BYTES / 8);
+            Map<Integer, Long> kept = policy().bytesToKeep(Map.of());
 
             before.forEach(topic -> assertThat(kept.get(topic.id)).isGreaterThanOrEqualTo(topic.unreadBytes));
         });
@@ -221,12 +240,14 @@ class SpacePolicyTest extends SpaceFixture {
     @Test
     void poolIgnoresSmallDropsOfTheDiskCapacity() {
         AtomicLong capacity = new AtomicLong();
-        SpaceMonitor monitor = new LeaderFixture(new InMemoryStateStore())
-                .spaceMonitor((log, spare) -> capacity.get(), group -> false);
+        var leader = new LeaderFixture(new InMemoryStateStore());
+        SpaceMonitor monitor = leader.spaceMonitor((log, spare) -> capacity.get(), group -> false);
 
         assertThat(List.of(100_000L, 80_000L, 40_000L, 200_000L, 1L << 40))
                 .map(bytes -> {
                     capacity.set(bytes);
+                    var unused = monitor.limits();
+                    leader.nowMillis.addAndGet(Duration.ofHours(2).toMillis());
                     return monitor.limits().poolBytes();
                 })
                 .containsExactly(10_000L, 10_000L, 5000L, 20_000L, 16L << 30);
@@ -240,6 +261,6 @@ class SpacePolicyTest extends SpaceFixture {
 
         var policy = new SpacePolicy(new StorageLimits(10_000_000, 0, limits().namespaces(), true), backlogs());
 
-        assertThat(policy.bytesToKeep(true, 0).values()).containsOnly(700L);
+        assertThat(policy.bytesToKeep(Map.of()).values()).containsOnly(700L);
     }
 }

@@ -48,7 +48,7 @@ class TopicSpaceGateTest {
     private final TopicBacklogs backlogs = new TopicBacklogs(
             leader.state, group -> false, () -> Instant.ofEpochMilli(leader.nowMillis.get()), () -> 0);
     private final LogSpaceGate logSpace =
-            new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100)), Optional::empty);
+            new LogSpaceGate(leader.raft, new SendPacer(leader.clock), () -> RetentionObstacle.NONE);
     private boolean isLeader = true;
     private StorageLimits pool =
             new StorageLimits(640L * MESSAGE_BYTES, 64L * MESSAGE_BYTES, NamespaceReserves.NONE, true);

@@ -47,6 +47,7 @@ import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DropHistoryFile;
+import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -349,6 +350,11 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("retiredFiles", commit.retiredIds().size());
                     yield "messages up to entry " + commit.movedIndex() + " are in history files; "
                             + TextFormatting.formatCount(commit.stagedIds().size(), "new file");
+                }
+                case STORAGE_LIMIT -> {
+                    long limitBytes = SetStorageLimit.decode(payload).limitBytes();
+                    body.put("limitBytes", limitBytes);
+                    yield "storage limit of " + limitBytes + " bytes";
                 }
                 case DROP_FILE -> {
                     DropHistoryFile drop = DropHistoryFile.decode(payload);

@@ -1,0 +1,113 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
+import io.argosy.broker.leader.history.Compactor.Schedule;
+import io.argosy.broker.leader.history.Compactor.TopicState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+
+/**
+ * Puts compaction into the order of reclaiming: no message is cut for bytes that a pass may remove, and the pass runs before their space
+ * is needed. A pure function of one measurement.
+ *
+ * @param keptBytes the topics that are cut now, by ID, with their remaining sizes
+ * @param needsUnread whether unread messages must be cut, now or after the urgent passes
+ * @param urgentTopics the topics that need a pass regardless of their schedule
+ * @param defersCut whether the urgent passes decide if more is cut
+ * @param isNear whether a topic may soon be cut or reject sends
+ */
+record SpaceShortage(
+        Map<Integer, Long> keptBytes,
+        boolean needsUnread,
+        List<TopicBacklog> urgentTopics,
+        boolean defersCut,
+        boolean isNear) {
+
+    /** A pass rewrites a whole topic, so other topics cause one only if it may free this part of the limit. */
+    private static final double DIRTY_RATIO_MIN = 0.01;
+
+    /** A pass is urgent once the dirty bytes equal the remaining space, or after a restore, this multiple of it. */
+    private static final int SUSPENDED_DIRTY_FACTOR = 3;
+
+    /**
+     * @param isSuspended whether a recent restore protects replaced values, so that read messages are cut first
+     * @param sinceIndex the log index since which unread messages must be cut
+     */
+    static SpaceShortage of(
+            SpacePolicy policy, Map<Integer, TopicState> compacted, boolean isSuspended, long sinceIndex) {
+        Map<Integer, Long> dirtyBytes = new HashMap<>();
+        compacted.forEach((id, state) -> dirtyBytes.put(id, state.dirtyBytes()));
+        long totalDirtyBytes =
+                dirtyBytes.values().stream().mapToLong(Long::longValue).sum();
+        Map<Integer, Long> measured = policy.bytesToKeep(Map.of());
+        Map<Integer, Long> afterPasses = totalDirtyBytes == 0 ? measured : policy.bytesToKeep(dirtyBytes);
+        List<TopicBacklog> all = policy.backlogs();
+        boolean needsUnread = all.stream().anyMatch(topic -> bytesOf(afterPasses, topic) < unreadBytes(topic));
+
+        int factor = isSuspended ? SUSPENDED_DIRTY_FACTOR : 1;
+        ToLongFunction<TopicBacklog> untilCut = policy.bytesUntilCut(isSuspended);
+        ToLongFunction<TopicBacklog> untilUnreadCut = policy.bytesUntilCut(true);
+        List<SendLimits.Limit> limits = all.stream()
+                .flatMap(topic -> policy.sendLimitOf(topic).stream())
+                .toList();
+        long untilAnyShare = limits.stream()
+                .filter(limit -> limit.cause() == WriteBlockedTopic.Cause.SHARE
+                        || limit.cause() == WriteBlockedTopic.Cause.FOREVER)
+                .mapToLong(SendLimits.Limit::freeBytes)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        List<TopicBacklog> urgent = new ArrayList<>();
+        boolean awaitsPass = false;
+        for (TopicBacklog topic : all) {
+            TopicState state = compacted.get(topic.topic().topicId());
+            if (state == null || state.dirtyBytes() == 0 || state.schedule() == Schedule.RETRY_DELAY) {
+                continue;
+            }
+            // A few bytes of tombstones can free any amount of space.
+            boolean isAwaited =
+                    needsUnread && state.lastPassIndex() < sinceIndex && untilUnreadCut.applyAsLong(topic) < 0;
+            boolean limitsItself = policy.sendLimitOf(topic)
+                    .filter(limit -> state.dirtyBytes() / factor >= limit.freeBytes())
+                    .isPresent();
+            boolean limitsOthers = totalDirtyBytes / factor >= Math.min(untilAnyShare, untilCut.applyAsLong(topic))
+                    && state.dirtyBytes()
+                            >= Math.max(
+                                            totalDirtyBytes,
+                                            DIRTY_RATIO_MIN * policy.limits().limitBytes())
+                                    / compacted.size();
+            awaitsPass |= isAwaited;
+            if (isAwaited || limitsItself || limitsOthers) {
+                urgent.add(topic);
+            }
+        }
+
+        Map<Integer, Long> kept = new HashMap<>();
+        boolean defersCut = false;
+        for (TopicBacklog topic : all) {
+            long bytes = Math.max(bytesOf(afterPasses, topic), awaitsPass ? unreadBytes(topic) : 0);
+            if (isSuspended || topic.topic().isDeleted()) {
+                bytes = Math.min(bytes, Math.max(bytesOf(measured, topic), unreadBytes(topic)));
+            }
+            if (bytes < topic.retainedBytes()) {
+                kept.put(topic.topic().topicId(), bytes);
+            }
+            defersCut |= bytes > bytesOf(measured, topic);
+        }
+        boolean isNear = defersCut
+                || !kept.isEmpty()
+                || limits.stream().anyMatch(limit -> limit.usedBytes() >= THRESHOLDS.reclaim() * limit.limitBytes());
+        return new SpaceShortage(kept, needsUnread, urgent, defersCut, isNear);
+    }
+
+    private static long bytesOf(Map<Integer, Long> sizes, TopicBacklog topic) {
+        return sizes.getOrDefault(topic.topic().topicId(), topic.retainedBytes());
+    }
+
+    private static long unreadBytes(TopicBacklog topic) {
+        return topic.topic().isDeleted() ? 0 : topic.unreadBytes();
+    }
+}

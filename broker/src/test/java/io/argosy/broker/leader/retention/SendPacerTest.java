@@ -1,0 +1,34 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class SendPacerTest {
+    private long nowMillis;
+    private final SendPacer pacer = new SendPacer(() -> Instant.ofEpochMilli(nowMillis));
+
+    @Test
+    void freeSpaceLastsForThePendingJobsAtTheirMeasuredSpeed() {
+        assertThat(pacer.rateOf(1, 1000, false)).isEmpty();
+
+        nowMillis = 2000;
+        pacer.onJobsEnded(100, 0);
+        pacer.setPendingWork(pacer.secondsFor(500), Map.of(2, 7L));
+
+        assertThat(pacer.rateOf(1, 1000, false)).hasValue(100);
+        assertThat(pacer.rateOf(2, 1000, false)).hasValue(7);
+    }
+
+    @Test
+    void rateFallsWhileARoundTakesLongerThanTheLastOne() {
+        nowMillis = 500;
+        pacer.onRoundEnded(0);
+        assertThat(pacer.rateOf(1, 1000, true)).hasValue(1000);
+
+        nowMillis += 5000;
+        assertThat(pacer.rateOf(1, 1000, true)).hasValue(100);
+    }
+}
