@@ -171,7 +171,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       isCompacted(t) && [L('Cleanup policy', '清理策略'), t.cleanupPolicy, t.cleanupPolicyFrom ? L('from ', '生效时间：') + clock(Date.parse(t.cleanupPolicyFrom)) : L('not compacted yet: ', '尚未压实：') + size(t.dirtyBytes)],
       sizeLimit && [L('Size limit', '大小上限'), sizeLimit, L('for each queue', '每个队列')],
       [L('Ordering', '顺序'), ...ordering(t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
-      t.maxMessageBytes && [L('Largest message', '单条消息上限'), exactSize(t.maxMessageBytes)],
+      t.maxMessageBytes && [L('Maximum message size', '单条消息上限'), exactSize(t.maxMessageBytes)],
       t.pinned && [L('Pinned to', '固定于'), t.brokerGroup, L('used by Kafka clients', '有 Kafka 客户端使用')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
