@@ -9,15 +9,16 @@ usage() {
 Usage: scripts/bench-reserve.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR] [--base-port PORT]
 
 Measures what it costs to protect quiet topics from a busy one, and prints every round and the medians. Each part takes up to
-five minutes on two idle cores. The script needs 30 GB of free disk space, and deletes its data afterwards.
+ten minutes on two idle cores. The script needs 30 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
                        latency     p99 of sends before, while and after a quiet topic is moved to history files
                        memory      the broker's memory with about 100 MiB and 1 GiB of moved messages
                        history     the speed of moving; heap, failover, start-up and catch-up with 0.5 and 5 GiB
                        queues      the speed of moving a topic with 50,000 queues
+                       full        the send rate of one, two and three topics while the storage is at its limit
   --rate MB          latency: the load in MB/s (default 40)
-  --rounds N         latency: the number of rounds (default 4)
+  --rounds N         latency and full: the number of rounds (default 4)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-reserve)
   --base-port PORT   first of the 40 ports that the servers use (default 24800)
@@ -26,7 +27,7 @@ Exit codes: 1 if a send failed, the leader changed or the quiet topic was not mo
 EOF
 }
 
-dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory,history,queues options=()
+dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory,history,queues,full options=()
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
@@ -40,8 +41,8 @@ while [ $# -gt 0 ]; do
 done
 for part in ${parts//,/ }; do
   case $part in
-    latency | memory | history | queues) ;;
-    *) reject "--parts takes latency, memory, history and queues, not '$part'" ;;
+    latency | memory | history | queues | full) ;;
+    *) reject "--parts takes latency, memory, history, queues and full, not '$part'" ;;
   esac
 done
 require_own_directory "$dir"

@@ -18,7 +18,8 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
         LATENCY,
         MEMORY,
         HISTORY,
-        QUEUES
+        QUEUES,
+        FULL
     }
 
     @Mixin
@@ -38,6 +39,9 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
                 case MEMORY -> backlog.measureMemory();
                 case HISTORY -> history.measureGrowth();
                 case QUEUES -> history.measureManyQueues();
+                case FULL ->
+                    new FullStorageBenchmark(options.directory(), options.basePort(), options.scaleFactor())
+                            .measure(options.roundsOr(4));
             }
         }
         return 0;
