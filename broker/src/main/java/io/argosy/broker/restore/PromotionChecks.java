@@ -489,7 +489,7 @@ final class PromotionChecks {
                 && inspector
                         .replayer()
                         .retainedBytes()
-                        .filter(bytes -> bytes + unreplayedBytes <= THRESHOLDS.retained() * capacityBytes)
+                        .filter(bytes -> bytes + unreplayedBytes <= THRESHOLDS.reclaim() * capacityBytes)
                         .isPresent();
     }
 
