@@ -83,7 +83,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
         LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2027-01-01T02:00:00Z"),
-        LEVEL_21_RELEASE("level-21/release-with-backup", FlushMode.FSYNC, "2027-01-02T06:00:00Z");
+        LEVEL_21_RELEASE("level-21/release-with-backup", FlushMode.FSYNC, "2027-01-02T06:00:00Z"),
+        LEVEL_22("level-22/with-backup", FlushMode.FSYNC, "2027-01-02T12:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -253,7 +254,8 @@ final class GoldenDataDirectoriesTest {
     }
 
     static List<GoldenVersion> restoredVersions() {
-        return servedVersions().stream()
+        return Stream.of(GoldenVersion.values())
+                .filter(version -> LongRun.ENABLED || version.isAtLeast(LAST_RELEASE))
                 .filter(version -> version.name.endsWith("with-backup"))
                 .toList();
     }
@@ -279,9 +281,14 @@ final class GoldenDataDirectoriesTest {
                 assertHasKafkaState(
                         replica, GoldenLevel19Features.NEXT_SEQUENCE + 1, !written.isAtLeast(GoldenVersion.LEVEL_21));
             }
+            if (written.isAtLeast(GoldenVersion.LEVEL_22)) {
+                GoldenLevel22Features.assertStoredIn(replica.replicated());
+            }
         }
-        try (LocalCluster cluster = reopen(written, restored, 1)) {
-            assertApplicationsResume(written, cluster, /* isRestored= */ true);
+        if (servedVersions().contains(written)) {
+            try (LocalCluster cluster = reopen(written, restored, 1)) {
+                assertApplicationsResume(written, cluster, /* isRestored= */ true);
+            }
         }
     }
 
@@ -424,6 +431,14 @@ final class GoldenDataDirectoriesTest {
             assertThat(view)
                     .filteredOn(line -> line.startsWith("message bookings"))
                     .hasSize(2);
+        }
+    }
+
+    @Test
+    void featureLevel22DataKeepsCutsLimitsAndSparseRows() throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_22, 1)) {
+            GoldenLevel22Features.assertStoredIn(replica.replicated());
+            GoldenKafkaTopics.assertStoredIn(replica);
         }
     }
 

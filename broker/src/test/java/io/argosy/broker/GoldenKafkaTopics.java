@@ -143,6 +143,13 @@ record GoldenKafkaTopics(Map<String, Object> connection) {
                 .hasSize(PARTITIONS.size());
     }
 
+    static void assertFirstBatchIsOneSparseRow(ReplicatedState state) {
+        int topicId = state.topics().topic(COMPACTED_TOPIC).orElseThrow().topicId();
+        List<int[]> survivorsByRow = new ArrayList<>();
+        state.queues().visitStoredRanges(topicId, 0, 1, 5, range -> survivorsByRow.add(range.positions()));
+        assertThat(survivorsByRow).containsExactly(new int[] {0, 1, 4});
+    }
+
     private static List<String> describeRanges(QueueIndex queues, int topicId) {
         List<String> ranges = new ArrayList<>();
         queues.visitRanges(topicId, 0, 1, queues.stableOffset(topicId, 0), range -> {

@@ -165,6 +165,7 @@ final class GoldenWriter {
             new GoldenLevel19Features(writer, cluster).writeSampleData();
             new GoldenLevel20Features(writer, cluster).writeSampleData();
             new GoldenLevel21Features(writer, cluster).writeSampleData();
+            new GoldenLevel22Features(writer, cluster).writeSampleData();
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {

@@ -1,0 +1,77 @@
+package io.argosy.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.MessagePolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.raft.RaftConfig.FlushMode;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Stores a cut for space past unread messages, a message size limit and the mark of a new cluster, for {@link GoldenWriter}. The leader
+ * itself stores the storage limit, and the compaction of {@link GoldenKafkaTopics} writes a sparse row.
+ */
+record GoldenLevel22Features(GoldenWriter writer, LocalCluster cluster) {
+    private static final String TOPIC = "readings";
+    private static final String GROUP = "analysts";
+    private static final int MESSAGE_BYTES_MAX = 2048;
+    private static final long COMMITTED_OFFSET = 1;
+    private static final long CUT_OFFSET = 3;
+
+    void writeSampleData() throws Exception {
+        writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), 22, Optional.of(true)));
+        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
+        var settings = BrokerFixtures.retentionSettings(Optional.empty(), Optional.empty());
+        var policy = new MessagePolicy(Optional.empty(), Optional.empty(), Optional.of(MESSAGE_BYTES_MAX));
+        writer.commit(new ConfigureTopic(GoldenWriter.now(), TOPIC, settings.withMessagePolicy(policy)));
+        try (ArgosyClient client = cluster.client();
+                Producer producer = client.producer().build()) {
+            for (int i = 0; i <= CUT_OFFSET; i++) {
+                producer.send(
+                        Message.builder(TOPIC, ("reading " + i).getBytes(UTF_8)).build());
+            }
+        }
+
+        ReplicatedState state = cluster.broker(cluster.awaitLeader()).leader().state();
+        int topicId = state.topics().topic(TOPIC).orElseThrow().topicId();
+        var commit = new UpdateConsumerProgress.QueueChange(
+                new GroupQueueKey(GROUP, topicId, 0), new CommittedOffset(COMMITTED_OFFSET, ""));
+        writer.commit(new UpdateConsumerProgress(GoldenWriter.now(), List.of(GROUP), List.of(commit)));
+        var start = new DeleteBefore.StartOffset(topicId, 0, CUT_OFFSET);
+        writer.commit(new DeleteBefore(GoldenWriter.now(), List.of(start), DeleteBefore.Cause.SPACE));
+        await().until(() -> state.history().storageLimitBytes() > 0);
+    }
+
+    static void assertStoredIn(ReplicatedState state) {
+        TopicView topic = state.topics().topic(TOPIC).orElseThrow();
+
+        assertThat(state.features().isNewCluster()).isTrue();
+        assertThat(state.history().storageLimitBytes())
+                .isEqualTo(GoldenWriter.storage(FlushMode.FSYNC).maxBytes());
+        assertThat(topic.messagePolicy().maxBytes()).contains(MESSAGE_BYTES_MAX);
+        assertThat(state.queues().wasCutFrom(topic.topicId(), 0, CUT_OFFSET - 1))
+                .isTrue();
+        assertThat(state.queues().wasCutFrom(topic.topicId(), 0, CUT_OFFSET)).isFalse();
+        assertThat(state.consumerGroups().lastLossMillis(GROUP, topic.topicId()))
+                .isPositive();
+        assertThat(state.consumerGroups().group(GROUP).orElseThrow().queues())
+                .extracting(QueueView::deletedUnreadCount)
+                .containsExactly(CUT_OFFSET - COMMITTED_OFFSET);
+        GoldenKafkaTopics.assertFirstBatchIsOneSparseRow(state);
+    }
+}
