@@ -173,14 +173,17 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
+    private void skipToFirstElection() {
+        if (!LongRun.PRODUCTION_HEARTBEATS) {
+            skipMostOfAnElectionTimeout();
+        }
+    }
+
     /**
-     * Advances the monotonic clock over most of the first election timeout. Each replica reads its clocks after every
+     * Advances the monotonic clock over most of an election timeout. Each replica reads its clocks after every
      * step, because a longer step would count as a pause of the process (R48) or as a jump of the wall clock.
      */
-    private void skipToFirstElection() {
-        if (LongRun.PRODUCTION_HEARTBEATS) {
-            return;
-        }
+    void skipMostOfAnElectionTimeout() {
         for (int step = 0; step < 6; step++) {
             skippedNanos.addAndGet(timing().electionMin().toNanos() / 7);
             for (InstantSource wallClock : wallClocks.values()) {
