@@ -219,11 +219,14 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private void checkThatSpaceIsReleased(ProcessCluster cluster, FloodWorkload load) {
+        // This precedes the next send, which can start a cut of the read messages.
+        for (String topic : List.of(QUIET_TOPIC, RESERVED_SPACE_TOPIC)) {
+            report.require(movedBytes(cluster, NEW_REPLICA, topic) > 0, "reading has deleted the messages of " + topic);
+        }
         report.require(
                 PollingWaiter.waitUntil(SPACE_RELEASE_TIMEOUT, load::isReservedTopicWritable),
                 RESERVED_SPACE_TOPIC + " rejects sends after all consumer groups have read it");
         for (String topic : List.of(QUIET_TOPIC, RESERVED_SPACE_TOPIC)) {
-            report.require(movedBytes(cluster, NEW_REPLICA, topic) > 0, "reading has deleted the messages of " + topic);
             report.require(cluster.cliSucceeds("topic", "truncate", topic, "--yes"), "the truncation has failed");
             report.require(
                     PollingWaiter.waitUntil(

@@ -2,7 +2,10 @@ package io.argosy.chaos.history;
 
 import io.argosy.chaos.history.MessageHistoryTable.Block;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Tracks which messages retention may have deleted, so that the checker does not report them as lost. */
 final class RetentionTrimTracker {
@@ -12,12 +15,15 @@ final class RetentionTrimTracker {
 
     /** The first retained offset of each queue that was trimmed. */
     private final Map<Integer, Long> firstOffsets = new HashMap<>();
-    /** Retention has deleted no message that was sent after this time. */
+    /** The trimmed queues in which no message was found. A cut can delete all messages of a queue once they are read. */
+    private final Set<Integer> emptiedQueueKeys = new HashSet<>();
+    /** Retention has deleted no message that was sent after this time, except in emptied queues. */
     private int latestTrimmedSendTimeMillis;
 
     void recordFirstOffset(int place, long offset) {
         if (offset > 0) {
             firstOffsets.put(place, offset);
+            emptiedQueueKeys.add(place);
         }
     }
 
@@ -26,6 +32,7 @@ final class RetentionTrimTracker {
      * retention has left in its queue, it gives an upper bound on the send times of the deleted messages.
      */
     void onFoundInQueue(int place, long offset, Block block, int i) {
+        emptiedQueueKeys.remove(place);
         if (firstOffsets.getOrDefault(place, -1L) == offset) {
             int there = block.sendEndTimes[i] != 0
                     ? block.sendEndTimes[i]
@@ -46,6 +53,11 @@ final class RetentionTrimTracker {
         }
         return block.queueKeys[i] == 0
                 ? block.sendStartTimes[i] <= latestTrimmedSendTimeMillis
+                        || (block.isSent(i) && hasEmptiedQueue(block.kind(i).topic()))
                 : block.offsets[i] < firstOffset(block.queueKeys[i] - 1);
+    }
+
+    private boolean hasEmptiedQueue(ChaosTopic topic) {
+        return IntStream.range(0, topic.queues()).map(topic::queueKey).anyMatch(emptiedQueueKeys::contains);
     }
 }

@@ -104,9 +104,9 @@ enum ChaosScenario {
         return environment;
     }
 
-    /** Returns whether the log can fill up, so that retention deletes the oldest messages. */
+    /** Returns whether the log can fill up, so that retention deletes the oldest messages. One full disk deletes none. */
     boolean trimsLog() {
-        return this == S4 || this == S5 || this == S8;
+        return this == S5;
     }
 
     /** S9 sends only the kinds that Argosy's first release supports. */

@@ -431,6 +431,21 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
+    void emptiedQueueExplainsAMissingMessageWithoutAnOffsetOnlyInItsOwnTopic() {
+        historyWithEmptiedQueue(ChaosTopic.MAIN).assertNoViolation();
+        historyWithEmptiedQueue(ChaosTopic.FAILING).assertViolations(GuaranteeViolation.LOST, 1);
+    }
+
+    private static HistoryBuilder historyWithEmptiedQueue(ChaosTopic topic) {
+        HistoryBuilder events = new HistoryBuilder()
+                .sent(0, ChaosMessageKind.PLAIN, 1)
+                .add(HistoryEvent.stored(0, 2 * NANOS_PER_MILLI))
+                .delivered(SIMPLE, 0, 3, 4);
+        events.history.onTrimmed(topic.queueKey(0), 1);
+        return events;
+    }
+
+    @Test
     void pullConsumerMaySkipMessagesDeletedByRetention() {
         HistoryBuilder events = new HistoryBuilder()
                 .add(HistoryEvent.readStarted(ChaosConsumerGroup.SHARED, 1, 0, 0))
