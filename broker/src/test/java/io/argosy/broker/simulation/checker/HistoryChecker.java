@@ -26,6 +26,7 @@ public final class HistoryChecker {
     private final BackupChecker backup = new BackupChecker();
     private final RetentionChecker retention = new RetentionChecker(deliveryChecker);
     private final CompactionChecker compaction = new CompactionChecker(() -> this.now, retention);
+    private final SpaceChecker space = new SpaceChecker(() -> this.now);
     private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker, retention);
     private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
@@ -498,6 +499,7 @@ public final class HistoryChecker {
         return deliveryChecker
                 .findUndelivered(now)
                 .or(compaction::findUnfinished)
+                .or(space::findUnfinished)
                 .or(transactions::findUnfinished);
     }
 
@@ -527,6 +529,10 @@ public final class HistoryChecker {
 
     public CompactionChecker compaction() {
         return compaction;
+    }
+
+    public SpaceChecker space() {
+        return space;
     }
 
     public ExpiryChecker expiry() {

@@ -84,6 +84,10 @@ public final class RetentionChecker {
     private boolean hasHistoryRules;
     private boolean poolMayBeReduced;
     private long retentionMillis;
+
+    /** The last time at which the retained messages may not have fitted. Any topic then loses its read ones. */
+    private long overfullMillis = Long.MIN_VALUE;
+
     private long checksSuspendedUntilMillis = -1;
 
     RetentionChecker(Consumption consumption) {
@@ -188,6 +192,7 @@ public final class RetentionChecker {
         if (sumOfTopics(topic -> topic.retainedBytesMax) <= RETAINED_RATIO * limitBytes) {
             return;
         }
+        overfullMillis = now;
         for (Topic topic : topics.values()) {
             // Larger topics are cut first, but the pool may protect a part of them.
             long level = Math.max(topic.retainedBytesMax, reservePoolBytes);
@@ -224,7 +229,10 @@ public final class RetentionChecker {
                 || isDeletionRequested(message.topic, message.queue, message.offset)) {
             return;
         }
-        if (hasHistoryRules && (topic.retainsForever || topic.oversizedMillis < since)) {
+        if (hasHistoryRules
+                && (topic.retainsForever
+                        || overfullMillis < since
+                        || (topic.oversizedMillis < since && consumption.isSurelyUnread(message, since)))) {
             throw new RuleViolation(
                     Rule.RETAINED,
                     message.id,

@@ -63,7 +63,16 @@ public enum Rule {
             "A reserve or a small backlog loses no unread message for lack of space."),
     RETAINED(
             "concepts/guarantees.md#retention",
-            "A lack of space deletes only from the largest topics, only beyond 70% of the limit, and never from a forever topic."),
+            "A lack of space deletes only beyond 70% of the limit, never from a forever topic, and unread messages only from the largest topics."),
+    RECLAIM_ORDER(
+            "concepts/guarantees.md#retention",
+            "Space is reclaimed from deleted, expired, replaced and read messages before an unread one is cut or a small table is blocked."),
+    MAJORITY_LIMIT(
+            "concepts/guarantees.md#retention",
+            "Messages are cut only if a majority of replicas has lacked the space for them throughout the grace period."),
+    JOB_SPACE(
+            "concepts/guarantees.md#retention",
+            "A compaction adds at most a small overhead, and no background job causes a cut."),
     START_OFFSET(
             "concepts/guarantees.md#retention", "A queue's start offset never falls, and is the same on all replicas."),
     READABLE(

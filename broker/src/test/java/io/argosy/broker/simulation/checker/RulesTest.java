@@ -11,6 +11,7 @@ import io.argosy.broker.simulation.checker.KafkaTransactionChecker.Transaction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +44,24 @@ class RulesTest {
                 checker.backup().onHandOver(1);
             }),
             Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().checkFenced(false)),
+            Map.entry(Rule.RECLAIM_ORDER, checker -> {
+                Queue read = new Queue("read", 0);
+                fill(checker, ORDERS, 50);
+                fill(checker, read, 30);
+                checker.space().onCommitted(read, 30);
+                checker.setCurrentTime(10_000).space().onCut(Map.of(ORDERS, 10L), 10_000);
+            }),
+            Map.entry(Rule.MAJORITY_LIMIT, checker -> {
+                fill(checker, ORDERS, 50);
+                checker.space().capacities().set(1, 2_000, 600_000);
+                checker.space().capacities().set(2, 55_000, 600_000);
+                checker.setCurrentTime(60_000).space().onCut(Map.of(ORDERS, 10L), 60_000);
+            }),
+            Map.entry(Rule.JOB_SPACE, checker -> {
+                fill(checker, ORDERS, 65);
+                checker.space().onFileWritten();
+                checker.space().onCut(Map.of(ORDERS, 1L), 1_000);
+            }),
             Map.entry(Rule.DEPOSED, checker -> checker.onSentByDeposedLeader("C1", "m1")),
             Map.entry(Rule.CURRENT_OFFSETS, checker -> checker.kafka().onOffsetReported("the end offset", 1, 2)),
             Map.entry(Rule.RESTORED, checker -> {
@@ -441,6 +461,14 @@ class RulesTest {
         assertThat(receiveAt(checker, 43_000)).isNull();
         checker.expiry().permitClockLag(1, 0);
         assertThat(receiveAt(checker, 50_000).rule()).isEqualTo(Rule.EXPIRED);
+    }
+
+    /** Stores messages that each take 1% of the capacity of three replicas. */
+    private static void fill(HistoryChecker checker, Queue queue, int count) {
+        IntStream.rangeClosed(1, 3)
+                .forEach(replica -> checker.space().capacities().set(replica, 0, 1_000_000));
+        checker.space().addQueue(queue, Duration.ofDays(3));
+        IntStream.range(0, count).forEach(any -> checker.space().onStored(queue, 10_000, 0));
     }
 
     private static RuleViolation receiveAt(HistoryChecker checker, long millis) {

@@ -20,6 +20,7 @@ import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
+import io.argosy.broker.simulation.checker.CapacityModel;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
@@ -109,7 +110,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                                 new AutoCreate(simulation.script().autoCreatesTopics(), 2),
                                 simulation.script().retention()),
                         Duration.ofDays(7),
-                        RetentionConfig.of(LogCapacity.fixed(simulation.script().logBytesMax())),
+                        retentionConfig(machine.capacity()),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
@@ -123,6 +124,11 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 lifecycle);
         this.rpcMethods = LeaderMethodTable.of(leader.api(), "g1", clock);
         log.start(state.machine(), firstIndex);
+    }
+
+    private static RetentionConfig retentionConfig(LogCapacity capacity) {
+        return new RetentionConfig(
+                capacity, RetentionConfig.of(capacity).ageCheckInterval(), CapacityModel.GRACE_PERIOD);
     }
 
     private static FeatureLevelHold unpinnedFeatureLevel() {
@@ -142,7 +148,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 .onChange(() -> runAfter(0, () -> simulation.connections().onLeadershipChanged(this)));
         leader.startHistoryFetcher(lifecycle);
         leader.retention().setCheckRequester(this::requestRetentionCheck);
-        if (simulation.script().hasFloodProducer()) {
+        if (simulation.script().fillsStorage()) {
             // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
             state.machine().onApplied(entries -> {
                 if (leader.retention().isCheckDueAfterApplying(entries)) {
@@ -259,12 +265,14 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         if (random.nextInt(8) == 0) {
             state.machine().flush();
         }
-        if (random.nextInt(6) == 0 || leader.retention().isShortOfSpace()) {
+        if (random.nextInt(6) == 0
+                || simulation.script().hasSpaceWorkload()
+                || leader.retention().isShortOfSpace()) {
             checkRetention();
         }
         scrubNextFile();
         if (leadershipView().isLeader()
-                && log.isBackfilling()
+                && (log.isBackfilling() || log.hasLongBeenFull())
                 && simulation.group().hasTransferTarget()) {
             simulation.transferLeadership();
         }

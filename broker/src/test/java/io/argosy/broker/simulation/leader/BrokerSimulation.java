@@ -94,6 +94,7 @@ final class BrokerSimulation {
     private final ClientConnections connections = new ClientConnections();
     private final OffsetObserver offsetObserver = new OffsetObserver(this);
     private final HistoryFileObserver fileObserver = new HistoryFileObserver(this);
+    private final SpaceObserver spaceObserver = new SpaceObserver(this);
     private final StorageFaults storageFaults = new StorageFaults(this);
     private final SimulatedBackup backup;
     private final SplittableRandom random;
@@ -168,8 +169,12 @@ final class BrokerSimulation {
         group.start();
         runUntilLeaderElected();
         setUpCluster();
-        producers.values().forEach(Producer::start);
-        checkOffsets();
+        if (script.hasSpaceWorkload()) {
+            spaceObserver.checkProgress();
+        } else {
+            producers.values().forEach(Producer::start);
+            checkOffsets();
+        }
         long begin = time.nanos();
         for (Script.Step step : script.selectedSteps()) {
             scriptStepTimesNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
@@ -310,6 +315,9 @@ final class BrokerSimulation {
 
     private void onCommitted(LogEntry entry) {
         fileObserver.onCommitted(entry);
+        if (script.hasSpaceWorkload()) {
+            spaceObserver.onCommitted(entry);
+        }
         if (script.hasKafkaTransactions()) {
             eventOf(entry).ifPresent(checker.transactions()::count);
         }
@@ -374,7 +382,10 @@ final class BrokerSimulation {
         }
         group.machines()
                 .forEach(machine -> machine.process()
-                        .ifPresent(replica -> offsetObserver.readQueues(replica, /* withFloods= */ true)));
+                        .ifPresent(
+                                script.hasSpaceWorkload()
+                                        ? spaceObserver::readQueues
+                                        : replica -> offsetObserver.readQueues(replica, /* withFloods= */ true)));
     }
 
     // ---- parts
@@ -397,6 +408,10 @@ final class BrokerSimulation {
 
     OffsetObserver offsetObserver() {
         return offsetObserver;
+    }
+
+    SpaceObserver spaceObserver() {
+        return spaceObserver;
     }
 
     StorageFaults storageFaults() {

@@ -132,7 +132,7 @@ final class GroupLog {
     private List<ReplicaLog> transferTargets() {
         return machines.stream()
                 .flatMap(machine -> machine.log().stream())
-                .filter(log -> !isLeader(log) && canLead(log) && !log.isBackfilling())
+                .filter(log -> !isLeader(log) && canLead(log) && !log.isBackfilling() && !log.isFull())
                 .toList();
     }
 

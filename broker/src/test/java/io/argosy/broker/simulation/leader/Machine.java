@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.ReplicaId;
@@ -21,6 +22,7 @@ final class Machine implements InstantSource {
     private final BrokerSimulation simulation;
     private final ReplicaId id;
     private final SplittableRandom random;
+    private final Optional<SharedDisk> sharedDisk;
     private InMemoryStateStore store;
     /** Holds the history files. */
     private FaultyDisk disk;
@@ -42,6 +44,25 @@ final class Machine implements InstantSource {
         this.random = random;
         this.store = new InMemoryStateStore(simulation.snapshotDisk());
         this.disk = new FaultyDisk(new SplittableRandom(simulation.script().seed() + number));
+        long limitBytes = simulation.script().logBytesMax();
+        if (simulation.script().hasSharedDisks()) {
+            double size = random.nextBoolean() ? 1 : random.nextDouble(0.7, 1.5);
+            this.sharedDisk = Optional.of(new SharedDisk(simulation, this, (long) (size * limitBytes)));
+        } else {
+            this.sharedDisk = Optional.empty();
+            simulation.checker().space().capacities().set(number, 0, limitBytes);
+        }
+    }
+
+    /** Returns the disk that determines this replica's capacity; empty if the storage limit is configured. */
+    Optional<SharedDisk> sharedDisk() {
+        return sharedDisk;
+    }
+
+    LogCapacity capacity() {
+        return sharedDisk.isPresent()
+                ? sharedDisk.get()
+                : LogCapacity.fixed(simulation.script().logBytesMax());
     }
 
     ReplicaId id() {
@@ -176,6 +197,8 @@ final class Machine implements InstantSource {
     void heal() {
         disk.losePowerAt(0);
         disk.setQuota(Long.MAX_VALUE);
+        sharedDisk.ifPresent(
+                shared -> shared.setAvailableBytes(2 * simulation.script().logBytesMax()));
         isolated = false;
         logFullUntilNanos = 0;
         slowUntilNanos = 0;

@@ -74,6 +74,10 @@ final class OffsetObserver {
             return;
         }
         endOffsets.put(queue, end);
+        if (simulation.script().hasSpaceWorkload()) {
+            simulation.spaceObserver().onStored(topic, queueId, read(process, topicId, queueId, from, end));
+            return;
+        }
         if (isTransactional(topic.name())) {
             simulation.checker().transactions().onStableOffset(new Queue(topic.name(), queueId), end);
             return;
@@ -83,7 +87,7 @@ final class OffsetObserver {
     }
 
     /** Returns the retained messages in a range of offsets, up to the first one that the replica cannot read. */
-    private static List<StoredMessage> read(BrokerProcess process, int topicId, int queueId, long from, long end) {
+    static List<StoredMessage> read(BrokerProcess process, int topicId, int queueId, long from, long end) {
         QueueReader reader = new QueueReader(
                 new MessageLog(process.log()::fullyCachedLog),
                 process.state().topics(),
@@ -108,7 +112,7 @@ final class OffsetObserver {
         return messages;
     }
 
-    private static Message parse(StoredMessage stored) {
+    static Message parse(StoredMessage stored) {
         try {
             return Message.parseFrom(stored.bytes());
         } catch (InvalidProtocolBufferException e) {

@@ -45,6 +45,8 @@ final class ReplicaLog implements RaftNode {
     private static final int ENTRIES_PER_FILE = 16;
     /** A leader that reaches no majority gives up after so long. */
     private static final long QUORUM_TIMEOUT_NANOS = 1_500 * VirtualTime.MILLI;
+    /** A leader that rejects writes for so long hands over, as in Raft with its default timeouts. */
+    private static final long DISK_FULL_GRACE_NANOS = 12 * VirtualTime.SECOND;
 
     /** @param unreplicated no other replica has it */
     record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean unreplicated) {}
@@ -70,6 +72,7 @@ final class ReplicaLog implements RaftNode {
 
     private boolean applying;
     private boolean rejectsWrites;
+    private long rejectsWritesSinceNanos;
     private long noContactSinceNanos = -1;
 
     private List<Proposal> uncommittedProposals = new ArrayList<>();
@@ -102,7 +105,20 @@ final class ReplicaLog implements RaftNode {
 
     /** Returns the part of the storage limit that the log and the history files use. */
     double usedFraction() {
-        return (double) (logBytes() + process.state().localHistory().sizeBytes()) / process.logBytesMax();
+        return (double) usedBytes() / process.logBytesMax();
+    }
+
+    long usedBytes() {
+        return logBytes() + process.state().localHistory().sizeBytes();
+    }
+
+    /** Returns whether this replica rejects writes while others may have space, which they have only if the disks differ. */
+    boolean isFull() {
+        return rejectsWrites && machine().sharedDisk().isPresent();
+    }
+
+    boolean hasLongBeenFull() {
+        return isFull() && process.nanoTime() - rejectsWritesSinceNanos > DISK_FULL_GRACE_NANOS;
     }
 
     private long logBytes() {
@@ -198,7 +214,7 @@ final class ReplicaLog implements RaftNode {
      */
     void catchUpFrom(ReplicaLog source) {
         BrokerSimulation simulation = process.simulation();
-        if (!simulation.script().hasFloodProducer() || commitIndex + 1 >= source.firstIndex) {
+        if (!simulation.script().fillsStorage() || commitIndex + 1 >= source.firstIndex) {
             return;
         }
         installSnapshot(source.takeSnapshot(machine().id() + "-" + source.appliedIndex));
@@ -412,6 +428,7 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public void setRejectsWrites(boolean rejects) {
+        rejectsWritesSinceNanos = rejectsWrites ? rejectsWritesSinceNanos : process.nanoTime();
         rejectsWrites = rejects;
     }
 

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -50,6 +51,7 @@ record Script(
     private static final long OUTAGE_MILLIS = 5 * 60_000;
     private static final long LEASE_SCENARIO_DURATION_MILLIS = 200_000;
     private static final long KAFKA_TRANSACTIONS_DURATION_MILLIS = 40_000;
+    private static final long SPACE_SCENARIO_DURATION_MILLIS = 90_000;
     private static final long FLOOD_SCENARIO_DURATION_MILLIS = 120_000;
     /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
     private static final long FLOOD_FAULT_PHASE_MILLIS = 80_000;
@@ -109,7 +111,11 @@ record Script(
         /** Kafka clients produce, fetch, and commit and look up offsets, while leaders change. */
         KAFKA(40),
         /** Kafka transactions of both protocols commit, abort and time out, while their records leave the log. */
-        KAFKA_TRANSACTIONS(40);
+        KAFKA_TRANSACTIONS(40),
+        /** Unread, read, expired, deleted and replaced messages compete for space, also in a backup outage or after a restore. */
+        RECLAIM(40),
+        /** The topics of {@link #RECLAIM} on disks of different sizes, which another program fills. */
+        DISKS(40);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int messagesPerPoisonMessage;
@@ -125,6 +131,10 @@ record Script(
 
         boolean hasFlood() {
             return this == FLOOD || hasStorageFaults();
+        }
+
+        boolean hasSpaceWorkload() {
+            return this == RECLAIM || this == DISKS;
         }
 
         boolean hasStorageFaults() {
@@ -162,6 +172,12 @@ record Script(
             }
             if (seed % 64 == 20) {
                 return KAFKA_TRANSACTIONS;
+            }
+            if (seed % 64 == 36) {
+                return RECLAIM;
+            }
+            if (seed % 64 == 40) {
+                return DISKS;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -283,6 +299,7 @@ record Script(
                 !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.HISTORY, Scenario.COMPACTION)
                                 .contains(scenario)
                         && scenario != Scenario.KAFKA_TRANSACTIONS
+                        && !scenario.hasSpaceWorkload()
                         && !scenario.hasRestore();
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
@@ -298,6 +315,18 @@ record Script(
 
     boolean hasFloodProducer() {
         return Scenario.of(seed).hasFlood() || hasKafkaTransactions();
+    }
+
+    boolean hasSpaceWorkload() {
+        return Scenario.of(seed).hasSpaceWorkload();
+    }
+
+    boolean hasSharedDisks() {
+        return Scenario.of(seed) == Scenario.DISKS;
+    }
+
+    boolean fillsStorage() {
+        return hasFloodProducer() || hasSpaceWorkload();
     }
 
     boolean hasKafkaTransactions() {
@@ -327,7 +356,7 @@ record Script(
 
     /** Whether a send creates its topic. The checker cannot distinguish two topics with the same name. */
     boolean autoCreatesTopics() {
-        return Scenario.of(seed) != Scenario.MISTAKES;
+        return Scenario.of(seed) != Scenario.MISTAKES && !hasSpaceWorkload();
     }
 
     List<Step> selectedSteps() {
@@ -365,6 +394,7 @@ record Script(
                 case LEASES -> LEASE_SCENARIO_DURATION_MILLIS;
                 case FLOOD, HISTORY, COMPACTION -> FLOOD_SCENARIO_DURATION_MILLIS;
                 case KAFKA_TRANSACTIONS -> KAFKA_TRANSACTIONS_DURATION_MILLIS;
+                case RECLAIM, DISKS -> SPACE_SCENARIO_DURATION_MILLIS;
                 case CHOSEN_IDS -> 2 * DEFAULT_RUN_MILLIS;
                 case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
@@ -407,6 +437,11 @@ record Script(
                 case KAFKA_TRANSACTIONS -> {
                     addKafkaTransactionSteps();
                     return toScript(120_000L + random.nextInt(40_000));
+                }
+                case RECLAIM, DISKS -> {
+                    addSpaceLoads();
+                    addSpaceFaults();
+                    return toScript(300_000L + random.nextInt(100_000));
                 }
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
@@ -943,6 +978,88 @@ record Script(
             if (random.nextInt(4) == 0) {
                 addStep(randomTime(), "all replicas are restored", BrokerSimulation::restoreFromSnapshot);
             }
+        }
+
+        /** In about half of the histories, the unread messages fit, although all messages together do not. */
+        private void addSpaceLoads() {
+            Duration days = Duration.ofDays(3);
+            addSpaceTopic("ledger", days, randomLoad(0.3, 0.9), random.nextBoolean() ? 0 : randomTime() / 4);
+            if (random.nextInt(3) > 0) {
+                addSpaceTopic(
+                        "orders",
+                        random.nextBoolean() ? days : Duration.ofDays(30),
+                        randomLoad(0.1, 0.6),
+                        2 * randomTime());
+            }
+            if (random.nextBoolean()) {
+                addSpaceTopic("events", Duration.ofSeconds(5 + random.nextLong(20)), randomLoad(0.1, 0.5), 0);
+            }
+            if (random.nextInt(3) == 0) {
+                long atMillis = 10_000 + randomTime() / 2;
+                addSpaceTopic("drafts", days, new SpaceWorkload.Load(0.2, atMillis), 0);
+                addSpaceStep(atMillis, "an operator deletes drafts", workload -> workload.deleteTopic("drafts"));
+            }
+            if (random.nextInt(4) > 0) {
+                int keyCount = random.nextBoolean() ? 20 + random.nextInt(100) : 200 + random.nextInt(500);
+                long maxLagMillis = random.nextBoolean() ? Long.MAX_VALUE : 5_000 + random.nextLong(20_000);
+                SpaceWorkload.Load load = randomLoad(0.2, 1);
+                addSpaceStep(
+                        0,
+                        "a producer updates the table",
+                        workload -> workload.startTable(keyCount, maxLagMillis, load));
+            }
+        }
+
+        private void addSpaceFaults() {
+            for (int i = random.nextInt(3); i > 0; i--) {
+                addStep(5_000 + randomTime() * 3 / 4, "a replica fails or hands over", (simulation, random) -> {
+                    Machine victim = simulation
+                            .leaderMachine()
+                            .filter(any -> random.nextBoolean())
+                            .orElse(simulation.anyMachine(random));
+                    switch (random.nextInt(5)) {
+                        case 0 -> simulation.transferLeadership();
+                        case 1 -> simulation.isolate(victim, random);
+                        case 2 -> simulation.losePower(random);
+                        default -> simulation.kill(victim, random);
+                    }
+                });
+            }
+            for (int i = scenario == Scenario.DISKS ? 1 + random.nextInt(2) : 0; i > 0; i--) {
+                addSpaceStep(15_000 + randomTime() * 2 / 3, "another program fills disks", SpaceWorkload::fillDisks);
+            }
+            if (random.nextInt(4) == 0) {
+                addSpaceStep(1_000 + randomTime() / 2, "the broker group is restored", SpaceWorkload::restore);
+            } else if (scenario == Scenario.RECLAIM && random.nextBoolean()) {
+                addStep(
+                        0,
+                        "an operator enables backup",
+                        (simulation, random) -> simulation.backup().enable(random));
+                addStep(
+                        randomTime() / 2,
+                        "the backup store is down",
+                        (simulation, random) ->
+                                simulation.backup().takeStoreDown(random.nextLong(20, 90) * VirtualTime.SECOND));
+            }
+        }
+
+        private SpaceWorkload.Load randomLoad(double limitFractionMin, double limitFractionMax) {
+            return new SpaceWorkload.Load(
+                    random.nextDouble(limitFractionMin, limitFractionMax), durationMillis - randomTime() * 2 / 3);
+        }
+
+        private void addSpaceTopic(String topic, Duration retention, SpaceWorkload.Load load, long readUntilMillis) {
+            addSpaceStep(
+                    0,
+                    "a producer fills " + topic,
+                    workload -> workload.startTopic(topic, retention, load, Math.min(durationMillis, readUntilMillis)));
+        }
+
+        private void addSpaceStep(long atMillis, String description, Consumer<SpaceWorkload> action) {
+            addStep(
+                    atMillis,
+                    description,
+                    (simulation, random) -> action.accept(new SpaceWorkload(simulation, random)));
         }
 
         private void addChosenIdSteps() {

@@ -1,0 +1,195 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.broker.simulation.checker.CapacityModel;
+import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
+import io.argosy.broker.simulation.checker.SpaceChecker;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.history.AddHistoryFile;
+import io.argosy.broker.state.history.CommitHistoryFiles;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reports the messages, cuts and jobs of a {@link SpaceWorkload} to the checker, in the order of the log. */
+final class SpaceObserver {
+
+    /** The time from the return of a replica until a leader serves again. */
+    private static final long RECOVERY_MILLIS = 3_000;
+
+    private final BrokerSimulation simulation;
+    private final Map<Integer, String> topicNames = new HashMap<>();
+    private final Set<Long> liveFileIds = new HashSet<>();
+    private long cleanIndex;
+
+    SpaceObserver(BrokerSimulation simulation) {
+        this.simulation = simulation;
+    }
+
+    private SpaceChecker checker() {
+        return simulation.checker().space();
+    }
+
+    void onStored(TopicView topic, int queueId, List<StoredMessage> messages) {
+        topicNames.put(topic.topicId(), topic.name());
+        messages.stream()
+                .collect(Collectors.groupingBy(StoredMessage::logIndex, TreeMap::new, Collectors.toList()))
+                .forEach((index, batch) -> {
+                    LogEntry entry = simulation.group().entry(index);
+                    if (topic.isCompacted()) {
+                        checker()
+                                .table()
+                                .onStored(
+                                        batch.stream().map(SpaceObserver::keyOf).toList(),
+                                        index,
+                                        entry.frameBytes(),
+                                        millisOf(entry));
+                    } else {
+                        checker().onStored(new Queue(topic.name(), queueId), entry.frameBytes(), millisOf(entry));
+                    }
+                });
+    }
+
+    private static String keyOf(StoredMessage stored) {
+        return OffsetObserver.parse(stored).getSystemProperties().getKeys(0);
+    }
+
+    private static long millisOf(LogEntry entry) {
+        return Command.timestampMillisOf(entry.payload()) - Machine.EPOCH_MILLIS;
+    }
+
+    void onCommitted(LogEntry entry) {
+        if (entry.type() != EntryType.COMMAND) {
+            return;
+        }
+        ByteBuffer payload = entry.payload().duplicate();
+        switch (Command.kindOf(payload)) {
+            case DELETE_BEFORE -> {
+                Map<Queue, Long> offsets = new LinkedHashMap<>();
+                DeleteBefore.decode(payload)
+                        .offsets()
+                        .forEach(start ->
+                                offsets.put(new Queue(nameOf(start.topicId()), start.queueId()), start.offset()));
+                simulation.checker().recordEvent("the start offsets rise to " + offsets);
+                checker().onCut(offsets, millisOf(entry));
+            }
+            case DELETE_TOPIC ->
+                checker().onTopicDeleted(DeleteTopic.decode(payload).name());
+            case ADD_FILE -> checker().onFileWritten();
+            case COMMIT_FILES -> onJob(CommitHistoryFiles.decode(payload));
+            default -> {}
+        }
+    }
+
+    private String nameOf(int topicId) {
+        return Objects.requireNonNull(topicNames.get(topicId));
+    }
+
+    private void onJob(CommitHistoryFiles job) {
+        liveFileIds.addAll(job.stagedIds());
+        job.retiredIds().forEach(liveFileIds::remove);
+        checker()
+                .table()
+                .onJob(
+                        job.compaction().isPresent(),
+                        files(job.retiredIds())
+                                .mapToLong(AddHistoryFile::sizeBytes)
+                                .sum(),
+                        files(job.stagedIds())
+                                .mapToLong(AddHistoryFile::sizeBytes)
+                                .sum(),
+                        tableExtents(job.stagedIds())
+                                .mapToLong(HistoryExtent::endOffset)
+                                .max()
+                                .orElse(0));
+        job.compaction().filter(progress -> progress.cleanIndex() > cleanIndex).ifPresent(progress -> {
+            cleanIndex = progress.cleanIndex();
+            long bytes = tableExtents(liveFileIds)
+                    .filter(extent -> extent.firstLogIndex() <= cleanIndex)
+                    .mapToLong(HistoryExtent::fileBytes)
+                    .sum();
+            simulation.checker().recordEvent("a compaction pass leaves " + bytes + " bytes");
+            checker().table().onPassFinished(cleanIndex, bytes);
+        });
+    }
+
+    private Stream<AddHistoryFile> files(Collection<Long> ids) {
+        return ids.stream()
+                .map(id -> AddHistoryFile.decode(
+                        simulation.group().entry(id).payload().duplicate()));
+    }
+
+    private Stream<HistoryExtent> tableExtents(Collection<Long> fileIds) {
+        return files(fileIds)
+                .flatMap(file -> file.extents().stream())
+                .filter(extent -> nameOf(extent.topicId()).equals(SpaceWorkload.TABLE));
+    }
+
+    /** Requires progress while a majority of replicas is reachable and has free space. */
+    void checkProgress() {
+        long healthyCount = simulation.group().machines().stream()
+                .filter(machine -> machine.isUp()
+                        && !machine.isIsolated()
+                        && machine.sharedDisk().filter(SharedDisk::isNearlyFull).isEmpty())
+                .count();
+        if (healthyCount <= BrokerSimulation.REPLICAS / 2) {
+            checker().allowDelay(RECOVERY_MILLIS);
+        }
+        // A replica that starts does not know for how long its disk has been short of space.
+        if (simulation.script().hasSharedDisks()
+                && !simulation.group().machines().stream().allMatch(Machine::isUp)) {
+            checker().allowDelay(CapacityModel.GRACE_PERIOD.toMillis());
+        }
+        checker().checkProgress();
+        simulation.time().schedule(VirtualTime.SECOND, this::checkProgress);
+    }
+
+    /** Compares the queues of a replica with the model, if the replica has applied the whole log. */
+    void readQueues(BrokerProcess replica) {
+        if (replica.log().appliedIndex() < simulation.group().lastIndex()) {
+            return;
+        }
+        QueueIndex queues = replica.state().queues();
+        String name = replica.machine().id().toString();
+        for (TopicView topic : replica.state().topics().all()) {
+            for (int id = 0; id < topic.queueCount(); id++) {
+                Stream<StoredMessage> messages = OffsetObserver.read(
+                        replica,
+                        topic.topicId(),
+                        id,
+                        queues.minOffset(topic.topicId(), id),
+                        queues.maxOffset(topic.topicId(), id))
+                        .stream();
+                if (topic.isCompacted()) {
+                    checker()
+                            .table()
+                            .checkRead(
+                                    name,
+                                    messages.collect(Collectors.toMap(StoredMessage::offset, SpaceObserver::keyOf)));
+                } else {
+                    checker()
+                            .checkRead(
+                                    name,
+                                    new Queue(topic.name(), id),
+                                    messages.map(StoredMessage::offset).collect(Collectors.toSet()));
+                }
+            }
+        }
+    }
+}
