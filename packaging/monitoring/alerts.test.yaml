@@ -368,6 +368,120 @@ tests:
       - alertname: ArgosyTopicAtRisk
         eval_time: 7m
         exp_alerts: []
+  - name: ArgosyReplicaCapacityLow
+    interval: 1m
+    input_series:
+      - series: 'argosy_log_capacity_low{job="argosy",instance="a:1"}'
+        values: 0 1x9 0x3
+      - series: 'argosy_log_capacity_low{job="argosy",instance="b:1"}'
+        values: 0x14
+    alert_rule_test:
+      - alertname: ArgosyReplicaCapacityLow
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyReplicaCapacityLow
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", severity: warning}
+            exp_annotations: {summary: "a:1 cannot hold the storage limit of its broker group, and stops replicating if its disk fills up"}
+      - alertname: ArgosyReplicaCapacityLow
+        eval_time: 12m
+        exp_alerts: []
+  - name: ArgosyRetentionBlocked
+    interval: 1m
+    input_series:
+      - series: 'argosy_retention_obstacle{job="argosy",instance="a:1",obstacle="disk_space"}'
+        values: _ 1x6 stale
+      - series: 'argosy_retention_obstacle{job="argosy",instance="b:1",obstacle="disk_space"}'
+        values: _x8 1x2 stale
+    alert_rule_test:
+      - alertname: ArgosyRetentionBlocked
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyRetentionBlocked
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: argosy, obstacle: "disk_space", severity: warning}
+            exp_annotations: {summary: "A broker group cannot free space: disk_space"}
+      - alertname: ArgosyRetentionBlocked
+        eval_time: 12m
+        exp_alerts: []
+  - name: ArgosyUnreadMessagesExpireSoon
+    interval: 1m
+    input_series:
+      - series: 'argosy_topic_unread_age_ratio{job="argosy",instance="a:1",topic="ledger"}'
+        values: 0.75 0.76x6 stale
+      - series: 'argosy_topic_unread_age_ratio{job="argosy",instance="b:1",topic="ledger"}'
+        values: _x8 0.76x2 stale
+    alert_rule_test:
+      - alertname: ArgosyUnreadMessagesExpireSoon
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyUnreadMessagesExpireSoon
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: "ledger", severity: warning}
+            exp_annotations: {summary: "Unread messages of ledger are near the end of their retention period"}
+      - alertname: ArgosyUnreadMessagesExpireSoon
+        eval_time: 12m
+        exp_alerts: []
+  - name: ArgosyCompactionFailed
+    interval: 1m
+    input_series:
+      - series: 'argosy_topic_compaction_failed{job="argosy",instance="a:1",topic="ledger"}'
+        values: _ 1x6 stale
+      - series: 'argosy_topic_compaction_failed{job="argosy",instance="b:1",topic="ledger"}'
+        values: _x8 1x2 stale
+    alert_rule_test:
+      - alertname: ArgosyCompactionFailed
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyCompactionFailed
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: "ledger", severity: warning}
+            exp_annotations: {summary: "ledger cannot be compacted"}
+      - alertname: ArgosyCompactionFailed
+        eval_time: 12m
+        exp_alerts: []
+  - name: ArgosyCompactionOverdue
+    interval: 1m
+    input_series:
+      - series: 'argosy_topic_compaction_overdue{job="argosy",instance="a:1",topic="ledger"}'
+        values: _ 1x6 stale
+      - series: 'argosy_topic_compaction_overdue{job="argosy",instance="b:1",topic="ledger"}'
+        values: _x8 1x2 stale
+    alert_rule_test:
+      - alertname: ArgosyCompactionOverdue
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyCompactionOverdue
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: "ledger", severity: warning}
+            exp_annotations: {summary: "ledger has been due for compaction for over 30 minutes"}
+      - alertname: ArgosyCompactionOverdue
+        eval_time: 12m
+        exp_alerts: []
+  - name: ArgosyCompactionPaused
+    interval: 1m
+    input_series:
+      - series: 'argosy_topic_compaction_paused{job="argosy",instance="a:1",topic="ledger"}'
+        values: _ 1x6 stale
+      - series: 'argosy_topic_compaction_paused{job="argosy",instance="b:1",topic="ledger"}'
+        values: _x8 1x2 stale
+    alert_rule_test:
+      - alertname: ArgosyCompactionPaused
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyCompactionPaused
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: "ledger", severity: info}
+            exp_annotations: {summary: "ledger is compacted only if its space is needed, until a day after the restore or forced recovery"}
+      - alertname: ArgosyCompactionPaused
+        eval_time: 12m
+        exp_alerts: []
   - name: ArgosyRetentionAtRisk
     interval: 1m
     input_series:

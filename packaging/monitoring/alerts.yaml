@@ -135,6 +135,20 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} left"
+      - alert: ArgosyReplicaCapacityLow
+        expr: argosy_log_capacity_low == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot hold the storage limit of its broker group, and stops replicating if its disk fills up"
+      - alert: ArgosyRetentionBlocked
+        expr: max without (instance) (argosy_retention_obstacle) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A broker group cannot free space: {{ $labels.obstacle }}"
       - alert: ArgosyDiskSlow
         expr: argosy_log_disk_slow == 1
         for: 1m
@@ -175,6 +189,31 @@ groups:
           severity: warning
         annotations:
           summary: "The storage limit is about to shorten the retention of {{ $labels.topic }}, or already does; {{ $labels.largest_topic }} takes the most space"
+      - alert: ArgosyUnreadMessagesExpireSoon
+        expr: max without (instance) (argosy_topic_unread_age_ratio) > 0.75
+        labels:
+          severity: warning
+        annotations:
+          summary: "Unread messages of {{ $labels.topic }} are near the end of their retention period"
+      - alert: ArgosyCompactionFailed
+        expr: max without (instance) (argosy_topic_compaction_failed) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.topic }} cannot be compacted"
+      - alert: ArgosyCompactionOverdue
+        expr: max without (instance) (argosy_topic_compaction_overdue) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.topic }} has been due for compaction for over 30 minutes"
+      - alert: ArgosyCompactionPaused
+        expr: max without (instance) (argosy_topic_compaction_paused) == 1
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.topic }} is compacted only if its space is needed, until a day after the restore or forced recovery"
       - alert: ArgosyMessagesLostUnread
         expr: max without (instance) (increase(argosy_group_deleted_unread_total{group!~"%REDRIVE%.*"}[10m]) and on (job, instance) argosy_raft_leader == 1) > 0
         labels:

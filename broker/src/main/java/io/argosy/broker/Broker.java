@@ -5,10 +5,12 @@ import io.argosy.broker.hosts.MembershipAgent;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClusterSettingsConverter;
+import io.argosy.broker.leader.retention.SpacePolicy;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.metrics.ConsumerGroupMetrics;
+import io.argosy.broker.metrics.RetentionMetrics;
 import io.argosy.broker.metrics.UnreadMessageMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.registration.BrokerGroupRouteCache;
@@ -40,6 +42,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -197,6 +200,14 @@ public final class Broker implements AutoCloseable {
         replica.serverMetrics.beforeScrape(metrics.registerUnreadMessages(
                 new UnreadMessageMetrics.Sources(topics, leader.deletionMonitor(), leader::topicsAtRisk)));
         replica.serverMetrics.beforeScrape(metrics.registerLogSpace(leader.space(), topics));
+        replica.serverMetrics.beforeScrape(metrics.registerRetention(new RetentionMetrics.Sources(
+                leader.retention()::status,
+                () -> leader.spaceMonitor()
+                        .latestPolicy()
+                        .map(SpacePolicy::backlogs)
+                        .orElse(List.of()),
+                state.queues()::isExpirySuspended,
+                replica.context.clock)));
         metrics.registerCounter(
                 "argosy.log.throttled",
                 "Responses to sends that were delayed so that a trim can free space in time",

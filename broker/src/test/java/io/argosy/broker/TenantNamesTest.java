@@ -194,6 +194,19 @@ final class TenantNamesTest {
     }
 
     @Test
+    void gaugesDoNotNameTheTopicsOfAnotherTenant() throws Exception {
+        await().untilAsserted(() -> assertThat(server.adminChannel()
+                        .describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                        .getGaugesList()
+                        .toString())
+                .contains("bank%payments", "shop%orders"));
+        List<Exchange> described =
+                runCallsAsUser(server.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
+        assertThat(findLeakedNames(described)).isEmpty();
+        assertResponsesContain(described, "label: \"(hidden, id", "label: \"shop%orders");
+    }
+
+    @Test
     @LongRun
     void reservedSpaceErrorsDoNotLeakAnotherTenantsConsumerGroup() throws Exception {
         var request = SeekGroupRequest.newBuilder()

@@ -648,7 +648,8 @@ public final class LeaderWiring {
     public List<TopicAtRisk> topicsAtRisk() {
         return spaceMonitor
                 .latestPolicy()
-                .map(policy -> TopicAtRisk.find(policy, retention.gate().logUsedRatio()))
+                .map(policy ->
+                        TopicAtRisk.find(policy, retention.gate().logUsedRatio(), state(), dependencies.clock.millis()))
                 .orElse(List.of());
     }
 

@@ -88,6 +88,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     private final MeterRegistry registry;
     private final LongSupplier nanoClock;
+    private volatile Supplier<List<GaugeValue>> retentionGauges = List::of;
     private final Counter leaderChanges;
     private final Map<RoleChangeReason, Counter> roleChanges = new EnumMap<>(RoleChangeReason.class);
 
@@ -331,6 +332,13 @@ public final class BrokerMetrics implements ProtocolMetrics {
         return () -> space.refresh(reporter, topics);
     }
 
+    /** Registers the metrics of retention and compaction, and returns a task to run before each scrape. */
+    public Runnable registerRetention(RetentionMetrics.Sources sources) {
+        var retention = new RetentionMetrics(registry, sources);
+        retentionGauges = retention::describe;
+        return retention::update;
+    }
+
     /** Registers the per-consumer-group metrics, and returns a refresh task that must run before each scrape. */
     public Runnable registerConsumerGroups(ConsumerGroupMetrics.Sources sources) {
         return new ConsumerGroupMetrics(registry, sources)::update;
@@ -403,7 +411,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     /** Returns the current values of the gauges that alert rules use, so that admin tools can show the same values. */
     public List<GaugeValue> alertGauges() {
-        List<GaugeValue> told = new ArrayList<>();
+        List<GaugeValue> told = new ArrayList<>(retentionGauges.get());
         registry.forEachMeter(meter -> {
             if (meter instanceof Gauge gauge
                     && ALERT_GAUGES.contains(gauge.getId().getName())) {

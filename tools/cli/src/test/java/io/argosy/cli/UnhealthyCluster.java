@@ -70,6 +70,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -134,11 +135,14 @@ public final class UnhealthyCluster implements AutoCloseable {
                 .addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup("loses")
                         .setTopic("orders")
-                        .setMessages(9))
+                        .setMessages(9)
+                        .setLastLossMillis(NOW_MILLIS))
                 .addDeletedWithoutGroup(
                         DeletedUnread.newBuilder().setTopic("%DLQ%loses").setMessages(4))
-                .addDeletedWithoutGroup(
-                        DeletedUnread.newBuilder().setTopic("invoices").setMessages(100));
+                .addDeletedWithoutGroup(DeletedUnread.newBuilder()
+                        .setTopic("invoices")
+                        .setMessages(100)
+                        .setLastLossMillis(Instant.parse("2999-01-01T00:00:00Z").toEpochMilli()));
         addBrokerGroup(
                 "shop",
                 1,
@@ -337,6 +341,17 @@ public final class UnhealthyCluster implements AutoCloseable {
         gauges.add(gauge("argosy_raft_follower_lag_seconds", "2", share * limits.applyAsDouble("ArgosyReplicaLags")));
         gauges.add(
                 gauge("argosy_waiting_overdue_seconds", "", share * limits.applyAsDouble("ArgosyDelayedMessagesLate")));
+        gauges.add(gauge(
+                "argosy_topic_unread_age_ratio",
+                "ledger",
+                share * limits.applyAsDouble("ArgosyUnreadMessagesExpireSoon")));
+        gauges.add(gauge("argosy_log_capacity_bytes", "", 1000));
+        gauges.add(gauge("argosy_log_capacity_low", "", Math.floor(share)));
+        gauges.add(gauge("argosy_retention_step", "idle", 1));
+        gauges.add(gauge("argosy_retention_obstacle", "disk_space", Math.floor(share)));
+        for (String issue : List.of("failed", "overdue", "paused")) {
+            gauges.add(gauge("argosy_topic_compaction_" + issue, issue, Math.floor(share)));
+        }
         return gauges;
     }
 

@@ -46,6 +46,7 @@ final class BacklogMeter {
         Optional<String> slowestGroup = Optional.empty();
         MessagePosition oldest = null;
         long oldestUnreadLogIndex = TopicBacklog.NOTHING_UNREAD;
+        long oldestUnreadMillis = 0;
         long retainedBytes = 0;
         long unmovedBytes = 0;
         long unreadBytes = 0;
@@ -73,6 +74,7 @@ final class BacklogMeter {
                 unreadBytes += Math.max(0, endBytes - unread.queueBytesBefore());
                 if (unread.logIndex() < oldestUnreadLogIndex) {
                     oldestUnreadLogIndex = unread.logIndex();
+                    oldestUnreadMillis = unread.timestampMillis();
                     slowestGroup = slowest.group(queueId);
                 }
             }
@@ -99,6 +101,7 @@ final class BacklogMeter {
                 offsets,
                 slowestGroup,
                 oldestUnreadLogIndex,
+                oldestUnreadMillis,
                 Optional.ofNullable(oldest));
     }
 

@@ -1,9 +1,14 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * A topic that nearly fills the space it may take, or exceeds it. Operators are warned about such topics before messages are
@@ -26,6 +31,9 @@ public record TopicAtRisk(
     /** Below feature level 21, shares matter only when the log is trimmed by size, so warnings begin when it is this full. */
     private static final double LOG_WARN_RATIO = 0.5;
 
+    /** A cut leaves a topic below its share, although the next cut often follows. */
+    private static final Duration RISK_AFTER_CUT = Duration.ofHours(1);
+
     /** The effect of messages that exceed the topic's share. */
     public enum Consequence {
         /** Unread messages are deleted before their retention period ends. */
@@ -46,24 +54,45 @@ public record TopicAtRisk(
      * @param usedRatio the size of the storage, as a fraction of its limit
      */
     public static List<TopicAtRisk> find(SpacePolicy policy, double usedRatio) {
+        return find(policy, usedRatio, topic -> false);
+    }
+
+    /** Also returns the topics that have recently lost unread messages for lack of space. */
+    public static List<TopicAtRisk> find(SpacePolicy policy, double usedRatio, ReplicatedState state, long nowMillis) {
+        return find(
+                policy,
+                usedRatio,
+                topic -> wasLastDeletionACut(state.queues(), topic)
+                        && nowMillis - state.consumerGroups().lastLossMillis(topic.topicId())
+                                < RISK_AFTER_CUT.toMillis());
+    }
+
+    private static List<TopicAtRisk> find(SpacePolicy policy, double usedRatio, Predicate<TopicView> wasCut) {
         List<TopicBacklog> backlogs = policy.backlogs();
         Optional<TopicBacklog> largest = backlogs.stream().max(Comparator.comparingLong(TopicBacklog::storedBytes));
         return backlogs.stream()
                 .filter(backlog -> !backlog.topic().isDeleted())
-                .flatMap(backlog -> of(policy, backlog, usedRatio, largest.orElseThrow()).stream())
+                .flatMap(backlog -> of(policy, backlog, usedRatio, largest.orElseThrow(), wasCut).stream())
                 .sorted(Comparator.comparing((TopicAtRisk risk) -> risk.consequence == Consequence.SHORTENS_RETENTION)
                         .thenComparingLong(risk -> risk.backlog.unreadBytes()))
                 .toList();
     }
 
     private static Optional<TopicAtRisk> of(
-            SpacePolicy policy, TopicBacklog backlog, double usedRatio, TopicBacklog largest) {
+            SpacePolicy policy,
+            TopicBacklog backlog,
+            double usedRatio,
+            TopicBacklog largest,
+            Predicate<TopicView> wasCut) {
         boolean isProtected = policy.isBacklogProtected(backlog);
         boolean hasHistoryFiles = policy.limits().hasHistoryFiles();
         long shareBytes = policy.shareBytes(backlog);
         Optional<SendLimits.Limit> limit = policy.sendLimitOf(backlog);
         if (limit.filter(found -> nearlyFills(found.usedBytes(), shareBytes)).isPresent()) {
             return Optional.of(new TopicAtRisk(backlog, shareBytes, isProtected, Consequence.REJECTS_SENDS, largest));
+        }
+        if (limit.isEmpty() && wasCut.test(backlog.topic())) {
+            return Optional.of(new TopicAtRisk(backlog, shareBytes, false, Consequence.DELETES_UNREAD, largest));
         }
         if (limit.isEmpty()
                 && backlog.hasUnread()
@@ -78,6 +107,12 @@ public record TopicAtRisk(
                 ? Optional.of(
                         new TopicAtRisk(backlog, retainableBytes, isProtected, Consequence.SHORTENS_RETENTION, largest))
                 : Optional.empty();
+    }
+
+    private static boolean wasLastDeletionACut(QueueIndex queues, TopicView topic) {
+        return IntStream.range(0, topic.queueCount())
+                .anyMatch(id ->
+                        queues.wasCutFrom(topic.topicId(), id, queues.storedStartOffset(topic.topicId(), id) - 1));
     }
 
     private static boolean nearlyFills(long bytes, long shareBytes) {

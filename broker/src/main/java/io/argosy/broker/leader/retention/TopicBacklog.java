@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param slowestGroup the consumer group that has not read the oldest unread message; empty if nothing is unread, or if the topic
  *     has no consumer group
  * @param oldestUnreadLogIndex the log index of the oldest unread message; {@link #NOTHING_UNREAD} if there is none
+ * @param oldestUnreadMillis the store time of that message; 0 if there is none
  * @param oldestMessage the oldest retained message
  */
 public record TopicBacklog(
@@ -34,6 +35,7 @@ public record TopicBacklog(
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
         long oldestUnreadLogIndex,
+        long oldestUnreadMillis,
         Optional<MessagePosition> oldestMessage) {
 
     /** The {@link #oldestUnreadLogIndex} of a topic without unread messages. It is above every log index. */
@@ -54,6 +56,23 @@ public record TopicBacklog(
         return !hasUndeletableMessages(topic) ? 0 : topic.keepsAllWhenFull() ? retainedBytes : unreadBytes;
     }
 
+    /**
+     * Returns the age of the oldest unread message as a fraction of the retention, even of one whose grace period has not ended.
+     * Without a consumer group, expiry is normal, so only a queue's very first message counts, or a dead-letter message.
+     */
+    public double unreadAgeRatio(long nowMillis) {
+        boolean expires = !topic.isDeleted()
+                && !topic.retainsForever()
+                && topic.compaction().cleanup().deletes();
+        boolean awaitsReader = slowestGroup.isPresent()
+                || topic.redriveConsumerGroup().isPresent()
+                || oldestMessage.filter(first -> first.offset() == 0).isPresent();
+        return expires && awaitsReader && oldestUnreadMillis > 0
+                ? (double) Math.max(0, nowMillis - oldestUnreadMillis)
+                        / topic.retention().toMillis()
+                : 0;
+    }
+
     /** Returns the same measurements for a topic whose settings have changed. */
     public TopicBacklog withTopic(TopicView changed) {
         return new TopicBacklog(
@@ -66,6 +85,7 @@ public record TopicBacklog(
                 firstUnreadOffsets,
                 slowestGroup,
                 oldestUnreadLogIndex,
+                oldestUnreadMillis,
                 oldestMessage);
     }
 

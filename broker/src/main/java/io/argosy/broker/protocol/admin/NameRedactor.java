@@ -35,7 +35,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
     private static final Pattern NAME = Pattern.compile("^[\\w%|.-]+$|[\\w%|-](?:[\\w%|.-]*[\\w%|-])?");
 
     private interface Rule {
-        /** @param group the consumer group that the enclosing messages or the request name; may be empty */
+        /** @param group the consumer group or gauge that the enclosing messages or the request name; may be empty */
         String visibleText(String field, String text, String group);
     }
 
@@ -65,7 +65,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
 
     private Message redact(AdminCaller caller, Message response, String requestedGroup) {
         if (response instanceof DescribeReplicaResponse) {
-            return rewrite(response, "", (field, name, group) -> redactReplicaField(caller, field, name));
+            return rewrite(response, "", (field, name, group) -> redactReplicaField(caller, field, name, group));
         }
         boolean describesGroups = response instanceof DescribeGroupResponse
                 || response instanceof ListGroupsResponse
@@ -78,8 +78,9 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
                 : response;
     }
 
-    private String redactReplicaField(AdminCaller caller, String field, String name) {
+    private String redactReplicaField(AdminCaller caller, String field, String name, String gauge) {
         return switch (field) {
+            case "label" -> !gauge.startsWith("argosy_topic_") || caller.canSeeTopic(name) ? name : placeholder(name);
             case "topic", "largest_topic" -> caller.canSeeTopic(name) ? name : placeholder(name);
             case "group" -> caller.canSeeGroup(name) ? name : HIDDEN;
             case "user" -> caller.user().equals(name) ? name : HIDDEN;

@@ -99,11 +99,23 @@ public final class MetricCatalog {
             gauge("argosy_log_bytes", "Size of the log on disk"),
             gauge(
                     "argosy_log_limit_bytes",
-                    "Limit of the log and the history files together: raft.maxBytes, or else the size that the free disk space allows"),
+                    "Limit of the log and the history files together: what a majority of the voters can hold, given their raft.maxBytes and their disks"),
             gauge("argosy_log_free_bytes", "That limit minus the size of the log and the history files"),
             gauge(
                     "argosy_retained_bytes",
-                    "Size of the retained messages of all topics. Beyond 70% of the limit, the largest topics lose their oldest messages"),
+                    "Size of the retained messages of all topics. Beyond 75% of the limit, the largest topics lose their oldest messages"),
+            gauge(
+                    "argosy_log_capacity_bytes",
+                    "Size that this replica can hold now: the lower of its raft.maxBytes and what its disk allows"),
+            gauge("argosy_log_capacity_low", "1 while that size is below 90% of the limit"),
+            gauge(
+                    "argosy_retention_step",
+                    "1 for the running step of retention, such as cut, move or compact; idle on a follower",
+                    "step"),
+            gauge(
+                    "argosy_retention_obstacle",
+                    "1 for the reason why retention frees no space (leader only)",
+                    "obstacle"),
             gauge("argosy_history_bytes", "Size of the history files on disk"),
             counter(
                     "argosy_history_written_bytes_total",
@@ -255,7 +267,8 @@ public final class MetricCatalog {
                     "topic"),
             gauge(
                     "argosy_topic_at_risk",
-                    "1 for a topic that takes at least 80% of the size at which it loses unread messages or rejects sends. Only the"
+                    "1 for a topic that takes at least 80% of the size at which it loses unread messages or rejects sends, or that lost some"
+                            + " for lack of space in the last hour. Only the"
                             + " leader reports 1. The label largest_topic is then the topic that takes the most space",
                     "largest_topic",
                     "topic"),
@@ -264,6 +277,20 @@ public final class MetricCatalog {
                     "1 for any other topic that takes at least 80% of the size at which it loses read messages before their"
                             + " retention period ends. Only the leader reports 1",
                     "largest_topic",
+                    "topic"),
+            gauge(
+                    "argosy_topic_unread_age_ratio",
+                    "Age of the oldest unread message, divided by the retention; it expires at 1. This and the next three metrics"
+                            + " list up to 1,000 topics whose value is above 0 (leader only)",
+                    "topic"),
+            gauge("argosy_topic_compaction_failed", "1 if the topic's last compaction pass has failed", "topic"),
+            gauge(
+                    "argosy_topic_compaction_paused",
+                    "1 if a pass is due, but waits because of a recent restore",
+                    "topic"),
+            gauge(
+                    "argosy_topic_compaction_overdue",
+                    "1 if a pass has been due for 30 minutes, and has not finished",
                     "topic"),
             counter(
                     "argosy_topic_deleted_unread_total",

@@ -52,7 +52,14 @@ final class GrafanaDashboardGenerator {
                 List.of("argosy_raft_", "argosy_feature_", "argosy_clock_", "argosy_registration_", "argosy_namesrv_"));
         PREFIXES_BY_ROW.put(
                 "Disks",
-                List.of("argosy_log_", "argosy_history_", "argosy_retained_", "argosy_scrub_", "argosy_disk_"));
+                List.of(
+                        "argosy_log_",
+                        "argosy_history_",
+                        "argosy_retained_",
+                        "argosy_retention_",
+                        "argosy_scrub_",
+                        "argosy_disk_"));
+        PREFIXES_BY_ROW.put("Topics", List.of("argosy_topic_", "argosy_reserve_"));
         PREFIXES_BY_ROW.put("Processes", List.of(""));
     }
 

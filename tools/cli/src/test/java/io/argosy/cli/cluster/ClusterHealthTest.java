@@ -15,6 +15,7 @@ import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.NameServerInfo;
 import io.argosy.proto.v1.PeerProgress;
@@ -439,6 +440,20 @@ final class ClusterHealthTest {
                 .containsExactly(
                         "topic payments rejects new messages, because it must keep the messages that consumer group settle has not"
                                 + " read; start more consumers of settle");
+    }
+
+    @Test
+    void replicaWithSpaceIsNotBlamedForTheDisksOfTheMajority() {
+        var full = leader().setDiskState("FULL")
+                .setDiskBytes(2000)
+                .setDiskFreeBytes(550)
+                .addGauges(GaugeValue.newBuilder()
+                        .setName("argosy_log_capacity_bytes")
+                        .setValue(1000));
+        assertThatSingleLine(problems(observedReplica(full.setLogBytes(500)))).contains("most replicas");
+        assertThatSingleLine(problems(observedReplica(full.setLogBytes(900)))).contains("its disk is full");
+        assertThatSingleLine(problems(observedReplica(full.setLogBytes(1).setDiskFreeBytes(100))))
+                .contains("its disk is full");
     }
 
     @Test

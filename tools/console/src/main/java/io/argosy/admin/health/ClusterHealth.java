@@ -30,6 +30,9 @@ import java.util.stream.Collectors;
  */
 public record ClusterHealth(List<HealthIssue> issues) {
 
+    /** Below this part of its own capacity, a replica rejects sends only because of the other replicas. */
+    private static final double RESUME_RATIO = 0.88;
+
     public ClusterHealth {
         issues = HealthIssue.sortBySeverity(issues);
     }
@@ -261,6 +264,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
                             + replica.replica().replicaId() + " --with N --peer HOST:PORT'"));
         }
         List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(replica, status).findIssues(observed));
+        issues.addAll(new RetentionGaugeCheck(replica, status).findIssues());
         if (!status.getKeptOut().isEmpty()) {
             issues.add(replica.newHealthIssue(
                     HealthIssueKind.NAME_TAKEN, " is rejected by the other replicas: " + status.getKeptOut()));
@@ -317,6 +321,12 @@ public record ClusterHealth(List<HealthIssue> issues) {
     private static String diskFullReason(DescribeReplicaResponse status) {
         if (status.getDiskBytes() == 0) { // Older brokers do not report the disk size.
             return "its log has reached raft.maxBytes, or its disk is full.";
+        }
+        if (status.getDiskFreeBytes() >= AlertThreshold.DISK_FREE_SHARE.value() * status.getDiskBytes()
+                && status.getGaugesList().stream()
+                        .anyMatch(gauge -> gauge.getName().equals("argosy_log_capacity_bytes")
+                                && status.getLogBytes() + status.getHistoryBytes() < RESUME_RATIO * gauge.getValue())) {
+            return "it has space, but most replicas do not. Check their disks and their raft.maxBytes.";
         }
         return status.getLogMaxBytes() > 0
                         && status.getLogMaxBytes() - status.getLogBytes() - status.getHistoryBytes()

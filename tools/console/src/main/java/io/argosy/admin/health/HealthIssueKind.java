@@ -67,6 +67,12 @@ public enum HealthIssueKind {
     REPLICA_CATCHES_UP(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyReplicaLags"),
     REPLICA_LAGS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyReplicaLags"),
     BACKUP_LAGS(Severity.LATE, ConsolePage.BACKUP, ExitCodeEffect.FAILS, "ArgosyBackupLags"),
+    RECENT_LOSS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyMessagesLostUnread"),
+    CAPACITY_LOW(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyReplicaCapacityLow"),
+    RETENTION_BLOCKED(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyRetentionBlocked"),
+    UNREAD_EXPIRING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyUnreadMessagesExpireSoon"),
+    COMPACTION_FAILED(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCompactionFailed"),
+    COMPACTION_OVERDUE(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCompactionOverdue"),
     TOPIC_AT_RISK(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyTopicAtRisk"),
     RETENTION_AT_RISK(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyRetentionAtRisk"),
     DISK_NEARLY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskNearlyFull"),
@@ -78,6 +84,7 @@ public enum HealthIssueKind {
     HELD_MEMORY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyHeldMemoryFull"),
 
     PAUSED(Severity.REST, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupPaused"),
+    COMPACTION_PAUSED(Severity.REST, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCompactionPaused"),
     LOST_UNREAD(Severity.NOTE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyMessagesLostUnread"),
     DEAD_LETTERS_DELETED(Severity.NOTE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyDeadLettersDeleted"),
     DELETED_WITHOUT_GROUP(

@@ -9,6 +9,8 @@ import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.TopicRisk;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -22,6 +24,8 @@ public final class UnreadRetentionIssues {
 
     /** The most topics that are named in issues of one kind, per broker group. The metrics cover the others. */
     private static final int TOPICS_SHOWN_MAX = 10;
+
+    private static final Duration RECENT_LOSS_PERIOD = Duration.ofDays(1);
 
     private UnreadRetentionIssues() {}
 
@@ -59,7 +63,30 @@ public final class UnreadRetentionIssues {
                 .sorted(Comparator.comparingLong(DeletedUnread::getMessages).reversed())
                 .limit(TOPICS_SHOWN_MAX)
                 .forEach(loss -> issues.add(deletedWithoutConsumerGroupIssue(loss)));
+        issues.addAll(recentLossIssues(responses));
         return issues;
+    }
+
+    private static List<HealthIssue> recentLossIssues(List<DescribeReplicaResponse> responses) {
+        Map<String, Long> millisByTopic = new TreeMap<>();
+        largestDeletedUnreadCounts(responses)
+                .forEach(loss -> millisByTopic.merge(loss.getTopic(), loss.getLastLossMillis(), Math::max));
+        long sinceMillis = Instant.now().minus(RECENT_LOSS_PERIOD).toEpochMilli();
+        return millisByTopic.entrySet().stream()
+                .filter(loss -> loss.getValue() > sinceMillis)
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .limit(TOPICS_SHOWN_MAX)
+                .map(loss -> recentLossIssue(loss.getKey(), Instant.ofEpochSecond(loss.getValue() / 1000)))
+                .toList();
+    }
+
+    private static HealthIssue recentLossIssue(String topic, Instant at) {
+        return new HealthIssue(
+                HealthIssueKind.RECENT_LOSS,
+                topic,
+                "topic " + topic + " lost unread messages at " + at + ".",
+                "If the storage was full, raise raft.maxBytes or set --when-full refuse; if not, increase its retention.",
+                JsonDocuments.newObject().put("topic", topic).put("at", at.toString()));
     }
 
     /** A replica can lag, and below feature level 17 a restart resets its counts, so the largest count is the best. */

@@ -16,7 +16,8 @@ const consequences = {
   BLOCKS_TRIM: '超出后，它的未读消息会使写满的日志无法清理，所有主题都会拒绝新消息。',
 };
 const limits = { reserve: '该主题的 --reserve', share: 'raft.maxBytes', namespace: '其命名空间的 --storage' };
-const truncate = t => `或删除旧消息：${argosy('topic', 'truncate', '--before', 'TIME', ...positional(t.topic))}`;
+const shrink = t => (t.compacted ? `或用墓碑删除键：${argosy('produce', '--tombstone', '--key', 'KEY', ...positional(t.topic))}`
+  : `或删除旧消息：${argosy('topic', 'truncate', '--before', 'TIME', ...positional(t.topic))}`);
 const largest = t => `占用空间最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`;
 const details = '详情见 argosy cluster status';
 
@@ -27,8 +28,8 @@ const details = '详情见 argosy cluster status';
 const words = {
   NO_BROKER: ['No broker{of} is responding', '{of}没有 broker 应答', () => ['消息无法收发。', `请启动 broker。已在运行的会在运维端口的 /readyz 说明它在等待什么。${details}`]],
   NO_LEADER: ['{t} has no leader', '{t} 没有主节点', () => ['选不出主节点，消息无法收发：需要多数副本在线并能互相连接。', `请启动已停止的副本。只有永久丢失的磁盘过多时，才用 argosy raft recover 以剩下的副本继续。${details}`]],
-  NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
-  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}，${truncate(t)}`]
+  NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['该副本或多数副本的日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
+  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}，${shrink(t)}`]
     : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limits[t.limit]}。`])],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
     : [`已有 ${duration(t.silentMillis / 1000)}没有应答主节点。没有丢失消息；${t.spare ? `还可以承受 ${t.spare} 个副本故障` : '再有一个副本故障，写入就会停止'}。`, t.runs ? '它仍在运行：请检查它与其他副本之间的网络。' : '请启动它，或检查它的机器。'])],
@@ -81,7 +82,14 @@ const words = {
   SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${duration(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
   REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志或历史文件。', `请等它完成。${details}`]],
   REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
-  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它${t.compacted ? '是压实主题' : '永久保留消息'}，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 raft.maxBytes 或其命名空间的 --storage，${truncate(t)}`]
+  RECENT_LOSS: ['{t} recently lost unread messages', '{t} 近期丢失了未读消息', t => [`最近一次发生在 ${clock(Date.parse(t.at), true)}。`, '如果当时存储已满，请调大 raft.maxBytes 或设置 --when-full refuse；如果未满，请调大它的保留时间。']],
+  CAPACITY_LOW: ['Replica {t} cannot hold the storage limit', '副本 {t} 的容量低于存储上限', () => ['磁盘写满后，它会停止复制。', '请释放或增加磁盘空间，或为所有副本设置相同且每块磁盘都容纳得下的 raft.maxBytes。']],
+  RETENTION_BLOCKED: ['{t} cannot free space', '{t} 无法释放空间', t => [`障碍是 ${t.obstacle}。`, '请在 docs/zh/operate/troubleshooting.md 中查找该障碍。']],
+  UNREAD_EXPIRING: ['Unread messages of {t} expire soon', '{t} 的未读消息即将过期', t => [`它们的存储时间已达到保留时间的 ${t.percent}%。`, '请消费或重新投递它们，或调大该主题的 --retention。']],
+  COMPACTION_FAILED: ['{t} cannot be compacted', '{t} 压实失败', () => ['主节点每分钟重试一次。', '原因见主节点的运行日志。']],
+  COMPACTION_OVERDUE: ['The compaction of {t} is overdue', '{t} 的压实已逾期', () => ['压实到期已超过 30 分钟，仍未完成。', '请检查主节点的磁盘和 CPU 负载。']],
+  COMPACTION_PAUSED: ['The compaction of {t} is paused', '{t} 的压实已暂停', () => ['恢复备份或强制恢复后的一天内，只在需要空间时才压实。', '']],
+  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它${t.compacted ? '是压实主题' : '永久保留消息'}，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 raft.maxBytes 或其命名空间的 --storage，${shrink(t)}`]
     : [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}${largest(t)}`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.largestTopic === t.topic && !t.protected ? '或调大 raft.maxBytes。' : `调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`])],
   RETENTION_AT_RISK: ['The storage limit can shorten the retention of {t}', '存储上限可能缩短 {t} 的保留时间', t => [`它保留着 ${size(t.retainedBytes)} 消息。超过份额 ${size(t.shareBytes)} 后，已读消息会在保留时间结束前被删除。${largest(t)}`, '请调大 raft.maxBytes 或其命名空间的 --storage，或缩短最大主题的保留时间。']],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],

@@ -1,0 +1,67 @@
+package io.argosy.admin.health;
+
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.GaugeValue;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Detects the issues of a replica's retention and compaction, from the metrics of the Prometheus alerts. */
+record RetentionGaugeCheck(ObservedReplica observed, DescribeReplicaResponse status) {
+
+    List<HealthIssue> findIssues() {
+        List<HealthIssue> issues = new ArrayList<>();
+        status.getGaugesList().stream().filter(gauge -> gauge.getValue() > 0).forEach(gauge -> check(gauge, issues));
+        return issues;
+    }
+
+    private void check(GaugeValue gauge, List<HealthIssue> issues) {
+        switch (gauge.getName()) {
+            case "argosy_log_capacity_low" ->
+                issues.add(
+                        observed.newHealthIssue(
+                                HealthIssueKind.CAPACITY_LOW,
+                                " cannot hold the storage limit of its broker group, and stops replicating if its disk fills up."
+                                        + " Free up or add disk space, or give all replicas the same raft.maxBytes that fits every disk"));
+            case "argosy_retention_obstacle" ->
+                issues.add(new HealthIssue(
+                        HealthIssueKind.RETENTION_BLOCKED,
+                        observed.group().name(),
+                        "broker group " + observed.group().name() + " cannot free space: " + gauge.getLabel() + ".",
+                        "Look up this obstacle in docs/operate/troubleshooting.md.",
+                        JsonDocuments.newObject().put("obstacle", gauge.getLabel())));
+            case "argosy_topic_unread_age_ratio" -> {
+                if (gauge.getValue() > AlertThreshold.UNREAD_AGE_SHARE.value()) {
+                    long percent = Math.round(100 * gauge.getValue());
+                    issues.add(topicIssue(
+                                    HealthIssueKind.UNREAD_EXPIRING,
+                                    gauge,
+                                    "has unread messages that expire soon: their age is " + percent
+                                            + " % of its retention. Consume or redrive them, or raise its --retention")
+                            .withDetail("percent", (double) percent));
+                }
+            }
+            case "argosy_topic_compaction_failed" ->
+                issues.add(topicIssue(
+                        HealthIssueKind.COMPACTION_FAILED,
+                        gauge,
+                        "cannot be compacted. The leader retries every minute, and its log has the cause"));
+            case "argosy_topic_compaction_overdue" ->
+                issues.add(
+                        topicIssue(
+                                HealthIssueKind.COMPACTION_OVERDUE,
+                                gauge,
+                                "has been due for compaction for over 30 minutes. Check the load on the leader's disk and CPU"));
+            case "argosy_topic_compaction_paused" ->
+                issues.add(topicIssue(
+                        HealthIssueKind.COMPACTION_PAUSED,
+                        gauge,
+                        "is compacted only if its space is needed, until a day after the restore or forced recovery"));
+            default -> {}
+        }
+    }
+
+    private static HealthIssue topicIssue(HealthIssueKind kind, GaugeValue gauge, String rest) {
+        return new HealthIssue(kind, gauge.getLabel(), "topic " + gauge.getLabel() + " " + rest);
+    }
+}
