@@ -227,9 +227,9 @@ final class BrokerConfigKeys {
             ConfigValueType.bytes(0, 1024 * TIB),
             DEFAULT_STORAGE_CONFIG.maxBytes(),
             "Maximum size of the log and the history files together."
-                    + " If the retained messages exceed 70% of it, read messages are deleted first, and unread ones last;"
+                    + " If the retained messages exceed 75% of it, read messages are deleted first, and unread ones last;"
                     + " see docs/concepts/retention.md. 0 means the current size"
-                    + " plus 90% of the free disk space, recalculated at least every 5 seconds");
+                    + " plus 90% of the free disk space. The value that a majority of the replicas can hold applies");
 
     static final ConfigKey<Boolean> TOPIC_AUTO_CREATE = ConfigKey.of(
             "topic.autoCreate",

@@ -162,7 +162,7 @@ final class HistoryPlanner {
                 .sorted(Comparator.comparingDouble(retainedShare).thenComparingLong(HistoryFile::id))
                 .toList();
         if (files.isEmpty()) {
-            long smallBytes = Math.min(SMALL_FILE_BYTES, jobBytes / 4);
+            long smallBytes = Math.min(SMALL_FILE_BYTES, jobBytes / SMALL_FILES_MAX);
             files = candidates.stream()
                     .filter(file -> file.name().sizeBytes() < smallBytes)
                     .sorted(Comparator.comparingLong(HistoryFile::id))

@@ -106,9 +106,13 @@ final class ReplicaCapacities {
         int majority = ofVoters.size() / 2 + 1;
         // A voter without a report neither lowers nor raises the limit.
         long unchangedBytes = storedBytes == 0 ? Long.MAX_VALUE : storedBytes;
-        long heldBytes = heldBy(
-                majority,
-                ofVoters.stream().map(report -> report.map(Report::peakBytes).orElse(unchangedBytes)));
+        List<Long> peaks = ofVoters.stream()
+                .map(report -> report.map(Report::peakBytes).orElse(unchangedBytes))
+                .toList();
+        // Half of the voters keep the limit, so that replacing a replica does not lower it to the smallest disk.
+        long heldBytes = Math.max(
+                heldBy(majority, peaks.stream()),
+                Math.min(storedBytes, heldBy((peaks.size() + 1) / 2, peaks.stream())));
         boolean isKnown = heldBytes < Long.MAX_VALUE;
         boolean changes =
                 heldBytes == configuredBytes || Math.abs(heldBytes - storedBytes) > LIMIT_STEP_RATIO * storedBytes;

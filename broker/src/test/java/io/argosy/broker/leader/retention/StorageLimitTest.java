@@ -43,10 +43,10 @@ class StorageLimitTest extends HistoryFixture {
         retention = leader.retention(maxBytes, LIMIT_BYTES / 32, group -> false, beforeDeletion, leader.clock);
     }
 
-    private void addTwoVoters() {
+    private void setVoters(int count) {
         leader.raft.setMembers(new Membership(
                 new UUID(1, 1),
-                IntStream.rangeClosed(1, 3)
+                IntStream.rangeClosed(1, count)
                         .mapToObj(id -> new RaftMember(new ReplicaId(id), new UUID(2, id)))
                         .toList()));
         leader.raft.setPeerFiles((peer, name) -> Optional.ofNullable(reports.get(peer)));
@@ -111,7 +111,7 @@ class StorageLimitTest extends HistoryFixture {
 
     @Test
     void leaderWithTheOnlySmallDiskDeletesNothing() {
-        addTwoVoters();
+        setVoters(3);
         diskBytes = HALF;
         assertLimitAfter(120, 0);
 
@@ -123,11 +123,14 @@ class StorageLimitTest extends HistoryFixture {
 
         reports.remove(new ReplicaId(3));
         assertLimitAfter(120, LIMIT_BYTES);
+
+        setVoters(2);
+        assertLimitAfter(120, LIMIT_BYTES);
     }
 
     @Test
     void leaderWithTheOnlyLargeDiskFollowsTheMajority() {
-        addTwoVoters();
+        setVoters(3);
         report(2, HALF, LIMIT_BYTES);
         report(3, HALF, HALF);
         assertLimitAfter(0, LIMIT_BYTES);
