@@ -158,6 +158,10 @@ final class KafkaClients {
             for (var record : ((MemoryRecords) result.records()).records()) {
                 String name = StandardCharsets.UTF_8.decode(record.value()).toString();
                 checker.onFetched(name, record.offset());
+                // After a cut for space, a fetch begins with the oldest remaining record.
+                if (expectedOffset == offset) {
+                    expectedOffset = Math.max(offset, Math.min(record.offset(), minOffset(process)));
+                }
                 checker.onFetched(name, expectedOffset++);
             }
         });
