@@ -17,8 +17,9 @@ ten minutes on two idle cores. The script needs 30 GB of free disk space, and de
                        history     the speed of moving; heap, failover, start-up and catch-up with 0.5 and 5 GiB
                        queues      the speed of moving a topic with 50,000 queues
                        full        the send rate of one, two and three topics while the storage is at its limit
+                       unread      the same without consumers
   --rate MB          latency: the load in MB/s (default 40)
-  --rounds N         latency and full: the number of rounds (default 4)
+  --rounds N         latency, full and unread: the number of rounds (default 4)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-reserve)
   --base-port PORT   first of the 40 ports that the servers use (default 24800)
@@ -27,7 +28,7 @@ Exit codes: 1 if a send failed, the leader changed or the quiet topic was not mo
 EOF
 }
 
-dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory,history,queues,full options=()
+dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory,history,queues,full,unread options=()
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
@@ -41,8 +42,8 @@ while [ $# -gt 0 ]; do
 done
 for part in ${parts//,/ }; do
   case $part in
-    latency | memory | history | queues | full) ;;
-    *) reject "--parts takes latency, memory, history, queues and full, not '$part'" ;;
+    latency | memory | history | queues | full | unread) ;;
+    *) reject "--parts takes latency, memory, history, queues, full and unread, not '$part'" ;;
   esac
 done
 require_own_directory "$dir"

@@ -7,6 +7,7 @@ import io.argosy.benchmarks.LoadGenerator;
 import io.argosy.benchmarks.LoadStatistics;
 import io.argosy.benchmarks.MedianAndRange;
 import io.argosy.benchmarks.SendTargetSelector;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,10 +18,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToDoubleFunction;
 
-/** Measures the send rate while unread messages keep the storage at its limit. benchmarks/README.md describes the method. */
-record FullStorageBenchmark(Path workDirectory, int basePort, double dataSizeFactor) {
+/** Measures the send rate while the storage is at its limit. benchmarks/README.md describes the method. */
+record FullStorageBenchmark(Path workDirectory, int basePort, double dataSizeFactor, boolean isConsumed) {
 
-    private static final int LIMIT_MEBIBYTES = 1024;
+    private static final int LIMIT_MEBIBYTES = 512;
     private static final int BODY_BYTES = 1024;
     private static final int QUEUES = 8;
     private static final int IN_FLIGHT_MESSAGES = 8192;
@@ -62,8 +63,12 @@ record FullStorageBenchmark(Path workDirectory, int basePort, double dataSizeFac
         Set<String> topics = new TreeSet<>(topicsOf(String.join("", load)));
         topics.forEach(topic -> cluster.runCli("topic", "create", topic, "--queues", Integer.toString(QUEUES)));
         double rate;
-        try (Driver driver = cluster.openDriver();
+        List<Closeable> consumers = new ArrayList<>();
+        try (Driver driver = cluster.openDriver("push");
                 Driver.Sender sender = driver.sender()) {
+            for (String topic : isConsumed ? topics : Set.<String>of()) {
+                consumers.add(driver.consumer(topic, true, body -> {}));
+            }
             sendTurns(sender, load, 0, SETTLING_TURNS);
             Map<String, Double> before = cluster.leaderMetrics();
             long startNanos = System.nanoTime();
@@ -79,6 +84,9 @@ record FullStorageBenchmark(Path workDirectory, int basePort, double dataSizeFac
                     rate,
                     100 * growth.applyAsDouble("argosy_history_written_bytes_total") / bytes,
                     growth.applyAsDouble("argosy_log_throttled_total"));
+            for (Closeable consumer : consumers) {
+                consumer.close();
+            }
         }
         topics.forEach(topic -> cluster.runCli("topic", "delete", topic, "--permanent", "--yes"));
         return rate;

@@ -54,8 +54,14 @@ final class MeasuredCluster extends ProcessCluster {
     }
 
     Driver openDriver() {
-        return new ArgosyDriver(
-                new Driver.Setup(endpoints(), Map.of("secretFile", secretFile().toString()), Optional.empty()));
+        return openDriver("pull");
+    }
+
+    Driver openDriver(String consumerType) {
+        return new ArgosyDriver(new Driver.Setup(
+                endpoints(),
+                Map.of("secretFile", secretFile().toString(), "consumer", consumerType),
+                Optional.empty()));
     }
 
     ResourceUsageMeter resourceUsageMeter() {

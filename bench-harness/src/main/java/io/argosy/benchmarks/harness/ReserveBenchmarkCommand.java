@@ -19,7 +19,8 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
         MEMORY,
         HISTORY,
         QUEUES,
-        FULL
+        FULL,
+        UNREAD
     }
 
     @Mixin
@@ -39,8 +40,9 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
                 case MEMORY -> backlog.measureMemory();
                 case HISTORY -> history.measureGrowth();
                 case QUEUES -> history.measureManyQueues();
-                case FULL ->
-                    new FullStorageBenchmark(options.directory(), options.basePort(), options.scaleFactor())
+                case FULL, UNREAD ->
+                    new FullStorageBenchmark(
+                                    options.directory(), options.basePort(), options.scaleFactor(), part == Part.FULL)
                             .measure(options.roundsOr(4));
             }
         }

@@ -39,7 +39,8 @@ public final class Compactor {
     /** Also bounds the effect of a clock that jumps. */
     private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
 
-    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
+    private static final long RETRY_MILLIS_MIN = 1000;
+    private static final long RETRY_MILLIS_MAX = 60_000;
 
     private static final Duration OVERDUE_AFTER = Duration.ofMinutes(30);
 
@@ -51,7 +52,9 @@ public final class Compactor {
         DUE,
         RUNNING,
         /** The last pass has failed, and is not retried yet. */
-        RETRY_DELAY
+        RETRY_DELAY,
+        /** The same after a minute of failures. */
+        FAILING
     }
 
     /**
@@ -67,6 +70,7 @@ public final class Compactor {
     private static final class Passes {
         final CompactionPolicy policy;
         long pausedUntilMillis;
+        long retryMillis;
         long dueSinceMillis = Long.MAX_VALUE;
         long lastPassIndex;
         boolean hasFailed;
@@ -149,7 +153,7 @@ public final class Compactor {
         Schedule schedule = pass != null && lastTopicId == topic.topicId()
                 ? Schedule.RUNNING
                 : passes.hasFailed && isPaused(passes, nowMillis)
-                        ? Schedule.RETRY_DELAY
+                        ? (passes.retryMillis < RETRY_MILLIS_MAX ? Schedule.RETRY_DELAY : Schedule.FAILING)
                         : passes.hasFailed || passes.dueSinceMillis < Long.MAX_VALUE ? Schedule.DUE : Schedule.NOT_DUE;
         return new TopicState(
                 schedule,
@@ -219,9 +223,11 @@ public final class Compactor {
         }
         long nowMillis = dependencies.clock.millis();
         if (!passes.hasFailed || !isPaused(passes, nowMillis)) {
+            passes.retryMillis =
+                    passes.hasFailed ? Math.min(2 * passes.retryMillis, RETRY_MILLIS_MAX) : RETRY_MILLIS_MIN;
             passes.hasFailed = true;
-            passes.pausedUntilMillis = nowMillis + RETRY_DELAY.toMillis();
-            log.warn("cannot compact a topic, retrying in a minute topic={}", topic.name(), cause);
+            passes.pausedUntilMillis = nowMillis + passes.retryMillis;
+            log.warn("cannot compact a topic, retrying within a minute topic={}", topic.name(), cause);
         }
     }
 

@@ -24,7 +24,7 @@ final class HistoryPlanner {
     /** Entries leave the log at this age, unless they hold messages with a short retention. */
     static final Duration LOG_AGE_MAX = Duration.ofDays(3);
 
-    private static final Duration SHORT_RETENTION_MAX = LOG_AGE_MAX.plusDays(7);
+    static final Duration SHORT_RETENTION_MAX = LOG_AGE_MAX.plusDays(7);
 
     /** An early move leaves this part of the limit in the log, for followers and consumers that lag. */
     private static final double LOG_TAIL_RATIO = 0.1;
@@ -71,12 +71,16 @@ final class HistoryPlanner {
                 staying.add(backlog);
             }
         }
-        // The next cut frees the log up to the topics that it shortens fastest, and would leave the others in it.
+        // The next cut frees the log up to the topics that it shortens fastest or by age, but not the others.
         ToDoubleFunction<TopicBacklog> cutFraction =
                 backlog -> storage.lastCut().getOrDefault(backlog.topic().topicId(), 0.0);
         double fastest = staying.stream().mapToDouble(cutFraction).max().orElse(0);
-        Predicate<TopicBacklog> isCutFast =
-                backlog -> oldestIndex(backlog) > movedIndex && cutFraction.applyAsDouble(backlog) > fastest * 2 / 3;
+        Predicate<TopicBacklog> isCutFast = backlog -> oldestIndex(backlog) > movedIndex
+                && !storage.lastCut().isEmpty()
+                && (cutFraction.applyAsDouble(backlog) > fastest * 2 / 3
+                        || (2 * backlog.unreadBytes() < backlog.retainedBytes()
+                                && backlog.retainedBytes()
+                                        > storage.topics().policy().sizeCutByAge(backlog)));
         if (check.indexBySize() > 0 && staying.stream().anyMatch(isCutFast)) {
             staying.removeIf(isCutFast.negate());
         }

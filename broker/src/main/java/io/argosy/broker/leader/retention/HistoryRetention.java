@@ -33,7 +33,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -186,7 +186,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     .thenRun(() -> log.info("set the storage limit bytes={}", limit.bytes()));
         } else if (action instanceof RetentionAction.Expire expire) {
             return delete(
-                    backlog -> new StartOffsetPlanner(queues).planExpiry(backlog, expire.byAge(), check.nowMillis()),
+                    topics.policy().backlogs().stream()
+                            .flatMap(backlog -> new StartOffsetPlanner(queues)
+                                    .planExpiry(backlog, expire.byAge(), check.nowMillis()).stream())
+                            .toList(),
                     DeleteBefore.Cause.RETENTION,
                     check);
         } else if (action instanceof RetentionAction.Cut cut) {
@@ -244,33 +247,44 @@ final class HistoryRetention implements RetentionCheck.Handler {
     }
 
     private CompletableFuture<Void> cut(Map<Integer, Long> keptBytes, RetentionCheck check) {
-        Map<Integer, Double> fractions = new HashMap<>();
-        lastCut = fractions;
+        SpacePolicy before = topics.policy();
+        List<StartOffset> offsets = new StartOffsetPlanner(queues).planCut(before, keptBytes, check.appliedIndex());
+        for (TopicBacklog backlog : before.backlogs()) {
+            if (!backlog.topic().isDeleted()
+                    && keptBytes.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE) < backlog.unreadBytes()) {
+                unreadNeededSinceIndex = check.appliedIndex(); // The next such cut waits for new passes.
+            }
+        }
+        lastCut = offsets.isEmpty() ? lastCut : deletedFractions(before, offsets);
         return delete(
-                backlog -> {
-                    Long kept = keptBytes.get(backlog.topic().topicId());
-                    if (kept == null) {
-                        return List.of();
-                    }
-                    fractions.put(backlog.topic().topicId(), 1 - (double) kept / backlog.retainedBytes());
-                    // The next cut of unread messages waits for new passes.
-                    unreadNeededSinceIndex =
-                            kept < backlog.unreadBytes() && !backlog.topic().isDeleted()
-                                    ? check.appliedIndex()
-                                    : unreadNeededSinceIndex;
-                    return new StartOffsetPlanner(queues)
-                            .planCut(backlog, kept, topics.policy().reserveOf(backlog), check.appliedIndex());
-                },
+                offsets,
                 state.features().isOn(Feature.SPACE_CUTS) ? DeleteBefore.Cause.SPACE : DeleteBefore.Cause.RETENTION,
                 check);
     }
 
+    /** Returns by topic ID which part of its messages lies below the offsets. */
+    private Map<Integer, Double> deletedFractions(SpacePolicy policy, List<StartOffset> offsets) {
+        Map<Integer, Double> deleted = new HashMap<>();
+        offsets.forEach(start -> deleted.merge(
+                start.topicId(),
+                (double) (start.offset() - queues.minOffset(start.topicId(), start.queueId())),
+                Double::sum));
+        policy.backlogs()
+                .forEach(backlog -> deleted.computeIfPresent(
+                        backlog.topic().topicId(),
+                        (id, count) -> count
+                                / Math.max(
+                                        1,
+                                        IntStream.range(0, backlog.topic().queueCount())
+                                                .mapToLong(queue ->
+                                                        queues.maxOffset(id, queue) - queues.minOffset(id, queue))
+                                                .sum())));
+        return deleted;
+    }
+
     /** A busy topic at a limit always has more to delete, so a deletion alone requests no further round. */
-    private CompletableFuture<Void> delete(
-            Function<TopicBacklog, List<StartOffset>> plan, DeleteBefore.Cause cause, RetentionCheck check) {
-        List<StartOffset> offsets = topics.policy().backlogs().stream()
-                .flatMap(backlog -> plan.apply(backlog).stream())
-                .toList();
+    private CompletableFuture<Void> delete(List<StartOffset> offsets, DeleteBefore.Cause cause, RetentionCheck check) {
+
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }

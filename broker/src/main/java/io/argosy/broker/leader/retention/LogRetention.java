@@ -199,15 +199,15 @@ public final class LogRetention {
         return true;
     }
 
-    /** Omits the space that is reserved for one job: the files that are not live yet, or no longer. */
+    /** Omits the space that is reserved for one job: the files that are not live, and the moved segments. */
     private long usedBytes(RaftStatus status, StorageCapacity capacity) {
         long fileBytes = state.localHistory().sizeBytes();
         long liveBytes = state.history().manifest().filesIn(HistoryFile.State.LIVE).stream()
                 .mapToLong(file -> file.name().sizeBytes())
                 .sum();
-        return status.logBytes()
-                + Math.max(
-                        Math.min(liveBytes, fileBytes), fileBytes - HistoryPlanner.jobBytes(capacity.writableBytes()));
+        long jobBytes = Math.max(0, fileBytes - liveBytes)
+                + new LogSegments(messageLog.segments()).bytesFreedBy(queues.movedIndex());
+        return status.logBytes() + fileBytes - Math.min(jobBytes, HistoryPlanner.jobBytes(capacity.writableBytes()));
     }
 
     /**
@@ -422,7 +422,7 @@ public final class LogRetention {
             runFailure = Optional.of(failure.toString());
             log.error(
                     "cannot move old messages out of the log, retrying. If no replica can read them, delete them with"
-                            + " 'argosy topic truncate'",
+                            + " 'argosy topic truncate', which also deletes current values of a compacted topic",
                     failure);
         }
     }

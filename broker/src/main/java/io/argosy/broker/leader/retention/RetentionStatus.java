@@ -17,7 +17,7 @@ public record RetentionStatus(
 
     /** Why a pass that is due has not finished. */
     public enum CompactionIssue {
-        /** The last attempt has failed, and is retried every minute. */
+        /** The last attempt has failed, and is retried within a minute. */
         FAILED,
         /** For a day after a restore, a pass runs only if its space is needed. */
         PAUSED,

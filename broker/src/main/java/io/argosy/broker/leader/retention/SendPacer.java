@@ -7,8 +7,8 @@ import java.util.OptionalLong;
 /** Computes from the measured speed of retention how fast sends may fill the free space. Thread-safe. */
 final class SendPacer {
 
-    /** The free space must last for this many rounds of retention: one that notices the shortage, and one that ends it. */
-    private static final int ROUNDS = 2;
+    /** The free space must last this many times as long as the work is expected to take. */
+    private static final int SAFETY_FACTOR = 2;
 
     private static final long ROUND_MILLIS_MIN = 50;
 
@@ -65,12 +65,10 @@ final class SendPacer {
     OptionalLong rateOf(int topicId, long freeBytes, boolean isTrimDue) {
         double seconds = pendingSeconds
                 + (isTrimDue
-                        ? ROUNDS
-                                * Math.max(Math.max(ROUND_MILLIS_MIN, roundMillis), millisSince(roundEndMillis))
-                                / 1000.0
+                        ? Math.max(Math.max(ROUND_MILLIS_MIN, roundMillis), millisSince(roundEndMillis)) / 1000.0
                         : 0);
         long rate = Math.min(
-                seconds == 0 ? Long.MAX_VALUE : (long) (freeBytes / seconds),
+                seconds == 0 ? Long.MAX_VALUE : (long) (freeBytes / (SAFETY_FACTOR * seconds)),
                 topicRates.isEmpty() ? Long.MAX_VALUE : topicRates.getOrDefault(topicId, Long.MAX_VALUE));
         return rate == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(rate);
     }

@@ -45,6 +45,7 @@ public final class SpacePolicy {
     private final Map<String, List<TopicBacklog>> liveByNamespace = new TreeMap<>();
     private final SendLimits sendLimits;
     private final long undeletableBytes;
+    private final long freeBytes;
     private final Set<Integer> smallBacklogs = new HashSet<>();
     private long unclaimedPoolBytes;
     private final Map<Integer, Long> keptBytes;
@@ -64,6 +65,10 @@ public final class SpacePolicy {
         sendLimits =
                 new SendLimits(limits, all.stream().map(TopicBacklog::topic).toList(), all);
         undeletableBytes = sum(all, TopicBacklog::undeletableBytes);
+        freeBytes = Math.max(
+                0,
+                budgetBytes(THRESHOLDS.retained(), 0)
+                        - sum(liveByNamespace.values(), topics -> sum(topics, TopicBacklog::retainedBytes)));
         chooseSmallBacklogs();
         keptBytes = keep(THRESHOLDS.retained(), 0, Map.of());
         retainedShares = estimateShares(this::kept, this::unreadFloor);
@@ -289,8 +294,21 @@ public final class SpacePolicy {
 
     /** Returns a size up to which the topic keeps all its messages if no other topic changes. */
     long retainableBytes(TopicBacklog backlog) {
+        long shareBytes = retainedShares.getOrDefault(backlog.topic().topicId(), 0L);
         return Math.max(
-                reserveOf(backlog), retainedShares.getOrDefault(backlog.topic().topicId(), 0L));
+                reserveOf(backlog),
+                Math.min(shareBytes, Math.max(sizeCutByAge(backlog), backlog.retainedBytes() + freeBytes)));
+    }
+
+    /** Returns the size beyond which the topic's read messages are cut by age, together with those of its namespace. */
+    long sizeCutByAge(TopicBacklog backlog) {
+        boolean staysInLog = reserveOf(backlog) == 0
+                && !backlog.topic().isDeleted()
+                && !backlog.sizesAreLowerBounds()
+                && backlog.topic().retention().compareTo(HistoryPlanner.SHORT_RETENTION_MAX) <= 0;
+        return staysInLog
+                ? Math.max(unreadFloor(backlog), (long) (DELETABLE_RATIO_MIN * limits.limitBytes()))
+                : Long.MAX_VALUE;
     }
 
     /** Returns the size at which the topic rejects sends, or else a size up to which it keeps its unread messages. */

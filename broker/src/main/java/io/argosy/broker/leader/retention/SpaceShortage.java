@@ -64,7 +64,7 @@ record SpaceShortage(
         boolean awaitsPass = false;
         for (TopicBacklog topic : all) {
             TopicState state = compacted.get(topic.topic().topicId());
-            if (state == null || state.dirtyBytes() == 0 || state.schedule() == Schedule.RETRY_DELAY) {
+            if (state == null || state.dirtyBytes() == 0 || state.schedule() == Schedule.FAILING) {
                 continue;
             }
             // A few bytes of tombstones can free any amount of space.
@@ -80,7 +80,7 @@ record SpaceShortage(
                                             DIRTY_RATIO_MIN * policy.limits().limitBytes())
                                     / compacted.size();
             awaitsPass |= isAwaited;
-            if (isAwaited || limitsItself || limitsOthers) {
+            if (state.schedule() != Schedule.RETRY_DELAY && (isAwaited || limitsItself || limitsOthers)) {
                 urgent.add(topic);
             }
         }

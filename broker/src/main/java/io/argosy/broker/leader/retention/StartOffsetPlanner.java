@@ -20,6 +20,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,10 +50,58 @@ record StartOffsetPlanner(QueueIndex queues) {
                 Cut.NONE);
     }
 
-    /** Returns the start offsets that must rise to cut a topic to a size. */
-    List<StartOffset> planCut(TopicBacklog backlog, long keptBytes, long reserveBytes, long measuredIndex) {
-        Cut cut = cutOf(backlog, keptBytes, reserveBytes, measuredIndex);
-        return cut.equals(Cut.NONE) ? List.of() : plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut);
+    /**
+     * Returns the start offsets that must rise for a cut. The topics of a namespace that are cut by age free the planned bytes together,
+     * up to one log index, so that no message must be moved.
+     *
+     * @param keptBytes by topic ID, the sizes of the topics that must shrink
+     */
+    List<StartOffset> planCut(SpacePolicy policy, Map<Integer, Long> keptBytes, long measuredIndex) {
+        ToLongFunction<TopicBacklog> kept =
+                backlog -> keptBytes.getOrDefault(backlog.topic().topicId(), backlog.retainedBytes());
+        ToLongFunction<TopicBacklog> floor =
+                backlog -> Math.min(kept.applyAsLong(backlog), policy.sizeCutByAge(backlog));
+        Map<Object, List<TopicBacklog>> groups = new LinkedHashMap<>();
+        for (TopicBacklog backlog : policy.backlogs()) {
+            Object key = floor.applyAsLong(backlog) < kept.applyAsLong(backlog)
+                    ? policy.limits().namespaceOf(backlog.topic())
+                    : backlog.topic();
+            groups.computeIfAbsent(key, any -> new ArrayList<>()).add(backlog);
+        }
+        List<StartOffset> offsets = new ArrayList<>();
+        for (List<TopicBacklog> group : groups.values()) {
+            long excessBytes = group.stream()
+                    .mapToLong(backlog -> backlog.retainedBytes() - kept.applyAsLong(backlog))
+                    .sum();
+            if (excessBytes == 0) {
+                continue;
+            }
+            long readUpToIndex =
+                    group.size() == 1 ? measuredIndex : Math.min(measuredIndex, commonIndex(group, floor, excessBytes));
+            for (TopicBacklog backlog : group) {
+                Cut cut = cutOf(
+                        backlog,
+                        (group.size() == 1 ? kept : floor).applyAsLong(backlog),
+                        policy.reserveOf(backlog),
+                        readUpToIndex);
+                offsets.addAll(plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut));
+            }
+        }
+        return offsets;
+    }
+
+    /** Estimates the log index up to which the topics have so many read bytes above their floors. */
+    private long commonIndex(List<TopicBacklog> topics, ToLongFunction<TopicBacklog> floor, long bytes) {
+        List<Span> spans = new ArrayList<>();
+        double totalBytes = 0;
+        for (TopicBacklog backlog : topics) {
+            double aboveFloor = backlog.retainedBytes() - floor.applyAsLong(backlog);
+            spansOf(backlog, false)
+                    .forEach(span ->
+                            spans.add(span.prefix(aboveFloor / (backlog.retainedBytes() - backlog.unreadBytes()))));
+            totalBytes += aboveFloor;
+        }
+        return logIndexAt(spans, bytes / totalBytes);
     }
 
     private List<StartOffset> plan(TopicBacklog backlog, long sinceMillis, long bytesMax, Cut cut) {
@@ -130,28 +179,40 @@ record StartOffsetPlanner(QueueIndex queues) {
             return Cut.NONE;
         }
         if (excessBytes < readBytes) {
-            return new Cut(Math.min(measuredIndex, logIndexAt(backlog, false, (double) excessBytes / readBytes)), 0);
+            return new Cut(
+                    Math.min(measuredIndex, logIndexAt(spansOf(backlog, false), (double) excessBytes / readBytes)), 0);
         }
         double unreadFraction = (double) (excessBytes - readBytes) / backlog.unreadBytes();
-        return new Cut(measuredIndex, excessBytes == readBytes ? 0 : logIndexAt(backlog, true, unreadFraction));
+        return new Cut(
+                measuredIndex, excessBytes == readBytes ? 0 : logIndexAt(spansOf(backlog, true), unreadFraction));
     }
 
-    /**
-     * Estimates the log index below which a fraction of the topic's read or unread bytes lies. It looks up a sample of positions,
-     * because a search in all queues together would take too long.
-     */
-    private long logIndexAt(TopicBacklog backlog, boolean unread, double fraction) {
+    /** Returns the read or the unread part of each queue. */
+    private List<Span> spansOf(TopicBacklog backlog, boolean unread) {
         int topicId = backlog.topic().topicId();
         // Without sizes, all messages count alike.
         boolean byOffset = backlog.sizesAreLowerBounds();
-        NavigableMap<Long, Span> spans = new TreeMap<>();
-        long total = 0;
+        List<Span> spans = new ArrayList<>();
         for (int queueId = 0; queueId < backlog.topic().queueCount(); queueId++) {
             long border = backlog.firstUnreadOffsets().getOrDefault(queueId, Long.MAX_VALUE);
-            var span = new Span(
+            spans.add(new Span(
+                    topicId,
                     queueId,
+                    byOffset,
                     pointAt(topicId, queueId, unread ? border : 0, byOffset),
-                    pointAt(topicId, queueId, unread ? Long.MAX_VALUE : border, byOffset));
+                    pointAt(topicId, queueId, unread ? Long.MAX_VALUE : border, byOffset)));
+        }
+        return spans;
+    }
+
+    /**
+     * Estimates the log index below which a fraction of the spans lies. It looks up a sample of positions, because a search in all queues
+     * together would take too long.
+     */
+    private long logIndexAt(List<Span> all, double fraction) {
+        NavigableMap<Long, Span> spans = new TreeMap<>();
+        long total = 0;
+        for (Span span : all) {
             if (span.size() > 0) {
                 spans.put(total, span);
                 total += span.size();
@@ -174,7 +235,7 @@ record StartOffsetPlanner(QueueIndex queues) {
         Queue<Sample> oldest = new PriorityQueue<>(Comparator.comparingLong(Sample::logIndex));
         Consumer<Span> lookUpNext = span -> Optional.ofNullable(distances.get(span))
                 .map(Queue::poll)
-                .ifPresent(distance -> oldest.add(new Sample(sampleLogIndex(backlog, span, distance), span)));
+                .ifPresent(distance -> oldest.add(new Sample(sampleLogIndex(span, distance), span)));
         distances.keySet().forEach(lookUpNext);
         long logIndex = 0;
         for (int rank = 0; !oldest.isEmpty() && (rank <= fraction * sampleCount || logIndex == 0); rank++) {
@@ -186,13 +247,13 @@ record StartOffsetPlanner(QueueIndex queues) {
     }
 
     /** Returns 0 for a sample in an unreadable file, which is then deleted or kept as a whole. That needs no read. */
-    private long sampleLogIndex(TopicBacklog backlog, Span span, long distance) {
+    private long sampleLogIndex(Span span, long distance) {
         try {
-            return sample(backlog.topic().topicId(), span, distance, backlog.sizesAreLowerBounds())
+            return sample(span.topicId, span, distance, span.byOffset)
                     .map(MessagePosition::logIndex)
                     .orElse(0L);
         } catch (CorruptEntryException e) {
-            log.debug("skipped a sample topic={} cause={}", backlog.topic().name(), e.getMessage());
+            log.debug("skipped a sample topicId={} cause={}", span.topicId, e.getMessage());
             return 0;
         }
     }
@@ -200,7 +261,13 @@ record StartOffsetPlanner(QueueIndex queues) {
     /** A position in a queue. Its coordinate is in bytes, or else it is the offset. */
     private record Point(long offset, long coordinate) {}
 
-    private record Span(int queueId, Point from, Point to) {
+    private record Span(int topicId, int queueId, boolean byOffset, Point from, Point to) {
+        Span prefix(double fraction) {
+            var end = new Point(
+                    from.offset + (long) (fraction * (to.offset - from.offset)),
+                    from.coordinate + (long) (fraction * size()));
+            return new Span(topicId, queueId, byOffset, from, end);
+        }
 
         long size() {
             return to.coordinate - from.coordinate;

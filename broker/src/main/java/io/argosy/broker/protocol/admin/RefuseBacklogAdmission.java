@@ -39,7 +39,7 @@ record RefuseBacklogAdmission(
                 ? checkBacklogFits(
                         dependencies.leader().backlogs().backlogOf(topic).withTopic(changed),
                         changed.keepsAllWhenFull()
-                                ? "Truncate the topic first, or ask"
+                                ? "Truncate the topic first, which also deletes current values if it is compacted, or ask"
                                 : "Consume or skip messages first, or ask")
                 : Optional.empty();
     }

@@ -100,6 +100,28 @@ class ReclaimOrderTest extends HistoryFixture {
     }
 
     @Test
+    void consumedFloodTakesOnlyTheReadMessagesOfLargeShortLivedTopics() {
+        createTableAndLedger(Duration.ZERO);
+        int small = createTopic("small", 1, THREE_DAYS);
+        int large = createTopic("large", 1, THREE_DAYS);
+        int monthly = createTopic("monthly", 1, Duration.ofDays(30));
+        int flood = createTopic("flood", 1, THREE_DAYS);
+        send(ledger, 15);
+        for (int topicId : List.of(small, large, monthly)) {
+            send(topicId, topicId == small ? 4 : 15);
+            consumeUpTo(topicId, leader.queues.maxOffset(topicId, 0));
+        }
+
+        for (int percent = 1; percent <= 100; percent++) {
+            send(flood, 1);
+            consumeUpTo(flood, 5L * percent);
+        }
+
+        assertThat(List.of(ledger, small, monthly)).map(this::startOffset).containsOnly(0L);
+        assertThat(messages(large)).hasSizeBetween(22, 25);
+    }
+
+    @Test
     void replacedValuesGoBeforeReadMessages() {
         createTableAndLedger(Duration.ZERO);
         send(ledger, 50);
@@ -110,14 +132,21 @@ class ReclaimOrderTest extends HistoryFixture {
         assertThat(startOffset(ledger)).isZero();
     }
 
-    @Test
-    void valuesThatTombstonesDeleteGoBeforeUnreadMessages() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void valuesThatTombstonesDeleteGoBeforeUnreadMessages(boolean firstPassFails) {
         createTableAndLedger(Duration.ZERO);
         update(30, 30);
         settleAfter(HOUR);
         IntStream.range(0, 30).forEach(key -> put(key, null));
 
-        send(ledger, 70);
+        TrimFixture.moveAndTrimWholeLog(leader);
+        store(ledger, 250);
+        if (firstPassFails) {
+            leader.disk.failNthOperation(1);
+        }
+        settle();
+        send(ledger, 20);
 
         assertThat(startOffset(ledger)).isZero();
     }
@@ -214,8 +243,14 @@ class ReclaimOrderTest extends HistoryFixture {
     }
 
     @ParameterizedTest
-    @CsvSource({"a, 1, 0", "ab, 1, 0", "aaaaaabbbc, 1, 50", "abc, 250, 50"})
-    void fullStorageWritesFewBytesAgain(String turns, int messagesPerTurn, int writtenPercentMax) {
+    @CsvSource({
+        "ab, 1, false, 0",
+        "aaaaaabbbc, 1, false, 45",
+        "abc, 250, false, 50",
+        "aaaaaabbbc, 1, true, 0",
+        "abc, 250, true, 12"
+    })
+    void fullStorageWritesFewBytesAgain(String turns, int messagesPerTurn, boolean isRead, int writtenPercentMax) {
         leader.raft.trimOnlyWholeSegments();
         int scale = 16;
         setLimit((long) scale * LIMIT_BYTES);
@@ -224,7 +259,11 @@ class ReclaimOrderTest extends HistoryFixture {
         for (int i = 0; i < 2000; i++) {
             writtenBefore = i == 1000 ? retention.writtenHistoryBytes() : writtenBefore;
             int turn = i / messagesPerTurn;
-            leader.commit(batch(1 + turns.charAt(turn % turns.length()) - 'a', 0, 1, scale * MESSAGE_BYTES - 100));
+            int topicId = 1 + turns.charAt(turn % turns.length()) - 'a';
+            leader.commit(batch(topicId, 0, 1, scale * MESSAGE_BYTES - 100));
+            if (isRead) {
+                consumeUpTo(topicId, leader.queues.maxOffset(topicId, 0));
+            }
             TrimFixture.checkAsTheBrokerDoes(retention);
             assertThat(retention.gate().rejectionReason()).isEmpty();
         }

@@ -18,7 +18,7 @@ class SendPacerTest {
         pacer.onJobsEnded(100, 0);
         pacer.setPendingWork(pacer.secondsFor(500), Map.of(2, 7L));
 
-        assertThat(pacer.rateOf(1, 1000, false)).hasValue(100);
+        assertThat(pacer.rateOf(1, 1000, false)).hasValue(50);
         assertThat(pacer.rateOf(2, 1000, false)).hasValue(7);
     }
 
