@@ -12,7 +12,7 @@ public record SelectedRange(TopicView topic, int queueId, ConsecutiveMessageRang
     /** A key's part of the search filter, rounded up. It can exceed the size of a small compressed record. */
     private static final int FILTER_BYTES_PER_KEY = 2;
 
-    long estimatedBytes() {
+    public long estimatedBytes() {
         int messages = range.isGap() ? 0 : range.storedCount();
         return (range.hasSize() ? range.storedBytes() : (long) UNKNOWN_MESSAGE_BYTES * messages)
                 + (topic.isCompacted() ? FILTER_BYTES_PER_KEY * messages : 0);

@@ -7,6 +7,7 @@ import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.history.HistoryJob;
 import io.argosy.broker.leader.history.JobSteps;
 import io.argosy.broker.leader.history.RangeSelector;
+import io.argosy.broker.leader.history.SelectedRange;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
@@ -70,6 +71,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private boolean changed;
 
     private boolean lastMoveFailed;
+    private boolean lastMoveFreedSpace;
 
     HistoryRetention(LogRetention.Dependencies dependencies, LogSpaceGate gate, SendPacer pacer) {
         this.dependencies = dependencies;
@@ -177,7 +179,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     .ifPresent(
                             limit -> topicRates.put(backlog.topic().topicId(), (long) (limit.freeBytes() / seconds)));
         }
-        pacer.setPendingWork(pacer.secondsFor(planner.pendingJobBytes()), topicRates);
+        pacer.setPendingWork(pacer.secondsFor(planner.pendingJobBytes(lastMoveFreedSpace)), topicRates);
     }
 
     private CompletableFuture<Void> run(RetentionAction action, RetentionCheck check) {
@@ -323,6 +325,12 @@ final class HistoryRetention implements RetentionCheck.Handler {
         long movedIndex = queues.movedIndex();
         RangeSelector.Selection selection = selector.fromLog(
                 state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check.usableBytes()));
+        var segments = new LogSegments(dependencies.log().segments());
+        long selectedBytes = selection.ranges().stream()
+                .mapToLong(SelectedRange::estimatedBytes)
+                .sum();
+        lastMoveFreedSpace =
+                selectedBytes < (segments.bytesUpTo(selection.upToIndex()) - segments.bytesUpTo(movedIndex)) * 2 / 3;
         // The entries before the first retained message can be trimmed even if the disk is too full for a file.
         long unneededIndex = selection.ranges().stream()
                 .mapToLong(selected -> selected.range().logIndex() - 1)

@@ -124,10 +124,14 @@ record RetentionPlanner(StorageSnapshot storage) {
         return storage.check().indexBySize() > storage.check().deletableIndex();
     }
 
-    /** Returns an estimate of the bytes that jobs must process before they free space. */
-    long pendingJobBytes() {
+    /**
+     * Returns an estimate of the bytes that jobs must process before they free space.
+     *
+     * @param movesFreeSpace whether deleted data lies between the moved messages, so that each move frees some
+     */
+    long pendingJobBytes(boolean movesFreeSpace) {
         SpaceShortage shortage = storage.topics().shortage();
-        return move().remainingBytes()
+        return (movesFreeSpace ? 0 : move().remainingBytes())
                 + (shortage.defersCut()
                         ? shortage.urgentTopics().stream()
                                 .mapToLong(TopicBacklog::retainedBytes)
