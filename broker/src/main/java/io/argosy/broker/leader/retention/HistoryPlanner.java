@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
+import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.retention.RetentionAction.Move;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
@@ -146,6 +147,10 @@ final class HistoryPlanner {
                 .filter(file -> storage.retainedBytesOf(file) > 0
                         && storage.isBackedUpOrInGap(file)
                         && !storage.unrewritableFileIds().contains(file.id()))
+                // A running pass would compact the new file again.
+                .filter(file -> file.topics().stream()
+                        .map(part -> storage.topics().compacted().get(part.topicId()))
+                        .noneMatch(topic -> topic != null && topic.schedule() == Compactor.Schedule.RUNNING))
                 // The next cuts delete the rest of such a file.
                 .filter(file -> check.isNearlyFull()
                         || file.topics().size() > 1

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 
 /** Decides the next action of retention from feature level 21 on (docs/concepts/retention.md). A pure function of the snapshot. */
@@ -57,11 +58,14 @@ record RetentionPlanner(StorageSnapshot storage) {
                         .map(RetentionAction.Trim::new);
             case REWRITE ->
                 Optional.of(HistoryPlanner.planRewrite(storage))
-                        .filter(files -> !files.isEmpty() && hasSpaceForJob())
+                        .filter(files -> !files.isEmpty()
+                                && hasSpaceForJob(0)
+                                && !(storage.check().isNearlyFull()
+                                        && actionOf(RetentionStep.MOVE).isPresent()))
                         .map(RetentionAction.Rewrite::new);
             case COMPACT ->
                 Optional.of(topicsToCompact())
-                        .filter(ids -> !ids.isEmpty() && movedIndex > 0 && hasSpaceForJob())
+                        .filter(ids -> !ids.isEmpty() && movedIndex > 0 && hasSpaceForJob(logBytesOf(ids)))
                         .map(RetentionAction.Compact::new);
         };
     }
@@ -110,13 +114,23 @@ record RetentionPlanner(StorageSnapshot storage) {
         return ids;
     }
 
+    private long logBytesOf(Set<Integer> topicIds) {
+        return storage.topics().policy().backlogs().stream()
+                .filter(backlog -> topicIds.contains(backlog.topic().topicId()))
+                .mapToLong(TopicBacklog::retainedLogBytes)
+                .sum();
+    }
+
     /**
      * A job needs space until its inputs are deleted, and there is space for one. It therefore waits for the files that the previous one
-     * has replaced and, in a nearly full storage, for the moves and the trim that free the log. Both are bounded.
+     * has replaced. Inputs in the log or outside the backup stay until a trim, for which larger work waits in a nearly full storage.
      */
-    private boolean hasSpaceForJob() {
+    private boolean hasSpaceForJob(long logInputBytes) {
+        boolean needsTrim = storage.check().isNearlyFull()
+                && logInputBytes + storage.bytesHeldForBackup()
+                        > HistoryPlanner.jobBytes(storage.check().usableBytes());
         return storage.manifest().filesIn(State.RETIRED).stream().noneMatch(storage::isBackedUpOrInGap)
-                && !(storage.check().isNearlyFull()
+                && !(needsTrim
                         && (waitsForBackup() || actionOf(RetentionStep.MOVE).isPresent()));
     }
 

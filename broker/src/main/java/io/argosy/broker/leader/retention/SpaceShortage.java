@@ -61,13 +61,13 @@ record SpaceShortage(
                 .min()
                 .orElse(Long.MAX_VALUE);
         List<TopicBacklog> urgent = new ArrayList<>();
-        boolean awaitsPass = false;
+        Map<Integer, Long> removableBytes = new HashMap<>(dirtyBytes);
         for (TopicBacklog topic : all) {
             TopicState state = compacted.get(topic.topic().topicId());
             if (state == null || state.dirtyBytes() == 0 || state.schedule() == Schedule.FAILING) {
                 continue;
             }
-            // A few bytes of tombstones can free any amount of space.
+            // A few bytes of tombstones can free the whole topic.
             boolean isAwaited =
                     needsUnread && state.lastPassIndex() < sinceIndex && untilUnreadCut.applyAsLong(topic) < 0;
             boolean limitsItself = policy.sendLimitOf(topic)
@@ -79,16 +79,20 @@ record SpaceShortage(
                                             totalDirtyBytes,
                                             DIRTY_RATIO_MIN * policy.limits().limitBytes())
                                     / compacted.size();
-            awaitsPass |= isAwaited;
+            if (isAwaited) {
+                removableBytes.put(topic.topic().topicId(), topic.retainedBytes());
+            }
             if (state.schedule() != Schedule.RETRY_DELAY && (isAwaited || limitsItself || limitsOthers)) {
                 urgent.add(topic);
             }
         }
 
+        Map<Integer, Long> atBest =
+                removableBytes.equals(dirtyBytes) ? afterPasses : policy.bytesToKeep(removableBytes);
         Map<Integer, Long> kept = new HashMap<>();
         boolean defersCut = false;
         for (TopicBacklog topic : all) {
-            long bytes = Math.max(bytesOf(afterPasses, topic), awaitsPass ? unreadBytes(topic) : 0);
+            long bytes = Math.max(bytesOf(afterPasses, topic), Math.min(unreadBytes(topic), bytesOf(atBest, topic)));
             if (isSuspended || topic.topic().isDeleted()) {
                 bytes = Math.min(bytes, Math.max(bytesOf(measured, topic), unreadBytes(topic)));
             }

@@ -63,7 +63,9 @@ class HistoryCheckerSeedsTest {
         310_000_541,
         310_004_925,
         320_000_829,
-        320_003_517
+        320_003_517,
+        5_224,
+        9_710
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
