@@ -29,10 +29,10 @@ public final class SendThrottle {
     /** The delayed responses by topic ID, oldest first. */
     private final Map<Integer, Queue<Runnable>> delayedResponses = new ConcurrentHashMap<>();
 
-    /** The bytes by topic ID since the sends were last within the allowed rate. */
-    private final Map<Integer, Long> topicBytes = new HashMap<>();
+    /** By topic ID, the time that its sends take at its allowed rate, since all sends were last within their rates. */
+    private final Map<Integer, Long> topicNanos = new HashMap<>();
 
-    private long busiestTopicBytes;
+    private long busiestTopicNanos;
 
     /** The time at which the sends so far would be complete at the allowed rate. */
     private long throttledUntilNanos;
@@ -93,13 +93,14 @@ public final class SendThrottle {
         long nowNanos = timers.nanoTime();
         long aheadNanos = Math.max(0, Math.min(throttledUntilNanos - nowNanos, BURST_NANOS + DELAY_NANOS_MAX));
         if (aheadNanos == 0) {
-            topicBytes.clear();
-            busiestTopicBytes = 0;
+            topicNanos.clear();
+            busiestTopicNanos = 0;
         }
         long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, allowedRate);
-        throttledUntilNanos = nowNanos + aheadNanos + TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
-        long bytes = topicBytes.merge(topicId, (long) sizeBytes, Long::sum);
-        busiestTopicBytes = Math.max(busiestTopicBytes, bytes);
-        return (long) ((aheadNanos - BURST_NANOS) * ((double) bytes / busiestTopicBytes));
+        long costNanos = TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
+        throttledUntilNanos = nowNanos + aheadNanos + costNanos;
+        long nanos = topicNanos.merge(topicId, Math.max(1, costNanos), Long::sum);
+        busiestTopicNanos = Math.max(busiestTopicNanos, nanos);
+        return (long) ((aheadNanos - BURST_NANOS) * ((double) nanos / busiestTopicNanos));
     }
 }

@@ -67,6 +67,18 @@ class SendThrottleTest {
     }
 
     @Test
+    void topicWithALowRateOfItsOwnBarelyDelaysABusierOne() {
+        var paced = new SendThrottle(topicId -> OptionalLong.of(topicId == 1 ? MIB : 1000 * MIB), timers);
+        AtomicBoolean responded = new AtomicBoolean();
+        paced.respond(1, MIB, () -> {});
+
+        paced.respond(2, 2 * MIB, () -> responded.set(true));
+        timers.advance(Duration.ofMillis(5));
+
+        assertThat(responded).isTrue();
+    }
+
+    @Test
     void moderateRateIsNotDelayed() {
         produce(5, 50);
 
