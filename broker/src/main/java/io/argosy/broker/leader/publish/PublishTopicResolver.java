@@ -98,14 +98,11 @@ public final class PublishTopicResolver {
                 : Optional.empty();
     }
 
-    /** Like {@link #resolve}, but creates no topic, and does not check whether this particular topic is full. */
+    /** Like {@link #resolve}, but creates no topic, and does not check whether it or the storage is full. */
     Outcome<TopicView> resolveExisting(Caller caller, String name) {
         lookups.increment();
-        Optional<String> closed = gate.rejectionReason();
         try {
-            return closed.isPresent()
-                    ? new Outcome.Busy<>(closed.get())
-                    : new Outcome.Done<>(topicAccess.requireAuthorizedTopic(caller, Use.WRITE, name));
+            return new Outcome.Done<>(topicAccess.requireAuthorizedTopic(caller, Use.WRITE, name));
         } catch (BrokerError rejection) {
             return new Outcome.Rejected<>(rejection);
         }
@@ -148,10 +145,6 @@ public final class PublishTopicResolver {
             Consumer<Outcome<TopicView>> listener) {
         lookups.increment();
         Optional<String> closed = gate.rejectionReason();
-        if (closed.isPresent()) {
-            listener.accept(new Outcome.Busy<>(closed.get()));
-            return;
-        }
         Optional<TopicView> topic;
         try {
             topic = topicAccess.findAuthorizedTopic(caller, Use.WRITE, name);
@@ -161,6 +154,8 @@ public final class PublishTopicResolver {
         }
         if (topic.isPresent()) {
             listener.accept(checkWritable(topic.get(), hasOnlyTombstones));
+        } else if (closed.isPresent()) {
+            listener.accept(new Outcome.Busy<>(closed.get()));
         } else if (ResourceNames.isRetryTopic(name)) {
             // Retry topics are local to each broker group, and take the delayed copies that other types reject.
             create(caller, name, 1, TopicType.NORMAL, listener);
@@ -184,7 +179,7 @@ public final class PublishTopicResolver {
     }
 
     Outcome<TopicView> checkWritable(TopicView topic, BooleanSupplier hasOnlyTombstones) {
-        Optional<String> full = gate.rejectionReason(topic);
+        Optional<String> full = gate.rejectionReason().or(() -> gate.rejectionReason(topic));
         if (full.isPresent() && topic.isCompacted() && hasOnlyTombstones.getAsBoolean()) {
             full = gate.tombstoneRejectionReason(topic);
         }

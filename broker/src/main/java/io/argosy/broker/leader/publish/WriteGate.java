@@ -20,9 +20,9 @@ public interface WriteGate {
         return Optional.empty();
     }
 
-    /** Like {@link #rejectionReason(TopicView)}, for a send to a compacted topic that consists only of tombstones. */
+    /** Replaces both checks above for a send to a compacted topic that consists only of tombstones. */
     default Optional<String> tombstoneRejectionReason(TopicView topic) {
-        return rejectionReason(topic);
+        return rejectionReason().or(() -> rejectionReason(topic));
     }
 
     /** Runs the response to a stored send: at once, or later on another thread if producers must slow down. */

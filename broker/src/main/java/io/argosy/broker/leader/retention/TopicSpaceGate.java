@@ -113,9 +113,11 @@ public final class TopicSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> tombstoneRejectionReason(TopicView topic) {
-        return writeBlockOf(topic)
-                .filter(full -> !hasTombstoneMargin(topic.topicId()))
-                .map(WriteBlockedTopic::tombstoneReason);
+        Optional<WriteBlockedTopic> block = writeBlockOf(topic);
+        // The margin of a full topic may use the same space as dead letters.
+        return block.isEmpty() || logSpace.isTooFullForDeadLettering()
+                ? rejectionReason()
+                : block.filter(full -> !hasTombstoneMargin(topic.topicId())).map(WriteBlockedTopic::tombstoneReason);
     }
 
     private boolean hasTombstoneMargin(int topicId) {

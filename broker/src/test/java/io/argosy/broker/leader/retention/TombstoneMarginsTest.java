@@ -91,6 +91,20 @@ final class TombstoneMarginsTest extends HistoryFixture {
     }
 
     @Test
+    void fullStorageAcceptsTombstonesUpToTheSpaceForJobs() {
+        fill(0);
+        var capacity = new StorageCapacity(100, true, 100, 100, 100);
+
+        retention.gate().onLogMeasured(92, capacity);
+        assertThat(send(0, 3, "")).isEqualTo(3);
+        assertThat(send(0, 1, "v")).isZero();
+        assertThat(lastError).contains("log full");
+
+        retention.gate().onLogMeasured(96, capacity);
+        assertThat(send(3, 4, "")).isZero();
+    }
+
+    @Test
     void topicFarAboveItsShareShrinksWhileItsTombstonesAreRetained() {
         int keys = fill(0);
         limits = limits(LIMIT_BYTES / 16);
