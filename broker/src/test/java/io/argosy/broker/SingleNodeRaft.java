@@ -65,6 +65,7 @@ public final class SingleNodeRaft implements RaftNode {
     private boolean rejectsWrites;
     private long term = 1;
     private long lastInheritedLogIndex;
+    private long appliedIndexMax = Long.MAX_VALUE;
     private long firstIndex = 1;
     private Optional<Membership> membership = Optional.empty();
     private BiFunction<ReplicaId, String, Optional<ByteBuffer>> peerFiles = (peer, name) -> Optional.empty();
@@ -290,9 +291,14 @@ public final class SingleNodeRaft implements RaftNode {
         return firstIndex + entries.size() - 1;
     }
 
+    /** Reports no later entry as applied. Raft raises that index only after readers can see the entries' effects. */
+    public synchronized void holdAppliedIndex() {
+        appliedIndexMax = lastIndex();
+    }
+
     @Override
     public synchronized RaftStatus status() {
-        long appliedIndex = lastIndex();
+        long appliedIndex = Math.min(lastIndex(), appliedIndexMax);
         long lastIndex = Math.max(appliedIndex, lastInheritedLogIndex);
         return new RaftStatus(
                 SELF,

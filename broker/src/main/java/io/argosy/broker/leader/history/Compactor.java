@@ -110,8 +110,7 @@ public final class Compactor {
      * @param retainedBytes the topics that may be compacted, with their sizes
      * @param termIsCurrent tests whether this replica still leads in the same term
      */
-    public Map<Integer, TopicState> inspect(
-            Map<TopicView, Long> retainedBytes, long appliedIndex, BooleanSupplier termIsCurrent) {
+    public Map<Integer, TopicState> inspect(Map<TopicView, Long> retainedBytes, BooleanSupplier termIsCurrent) {
         Map<Integer, CompactionPolicy> policies = new HashMap<>();
         retainedBytes.keySet().forEach(topic -> policies.put(topic.topicId(), topic.compaction()));
         passesByTopicId
@@ -121,11 +120,11 @@ public final class Compactor {
         isCurrent = termIsCurrent;
         pass = passesByTopicId.containsKey(lastTopicId) ? pass : null;
         Map<Integer, TopicState> states = new HashMap<>();
-        retainedBytes.forEach((topic, bytes) -> states.put(topic.topicId(), inspect(topic, bytes, appliedIndex)));
+        retainedBytes.forEach((topic, bytes) -> states.put(topic.topicId(), inspect(topic, bytes)));
         return states;
     }
 
-    private TopicState inspect(TopicView topic, long retainedBytes, long appliedIndex) {
+    private TopicState inspect(TopicView topic, long retainedBytes) {
         long nowMillis = dependencies.clock.millis();
         Passes passes = passesByTopicId.computeIfAbsent(topic.topicId(), id -> new Passes(topic.compaction()));
         CompactionProgress progress = state.history().manifest().compactionOf(topic.topicId());
@@ -141,7 +140,8 @@ public final class Compactor {
                         dirtyBytes, dirtyBytes > 0 || progress.cleanIndex() == 0 ? earliestMillis : Long.MAX_VALUE);
         if (mayBecomeDue || (dirtyBytes > 0 && holdsMessagesBack(topic))) {
             try {
-                DirtySection dirty = DirtySection.find(queues, topic, appliedIndex, nowMillis);
+                // The measured size can include messages beyond the applied index.
+                DirtySection dirty = DirtySection.find(queues, topic, Long.MAX_VALUE - 1, nowMillis);
                 dirtyBytes = Math.max(0, dirty.endBytes() - progress.cleanBytes());
                 if (mayBecomeDue && rule.isDue(dirtyBytes, dirty.oldestMillis())) {
                     passes.dueSinceMillis = nowMillis;

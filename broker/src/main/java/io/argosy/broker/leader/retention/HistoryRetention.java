@@ -140,9 +140,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 compactable.put(topic, backlog.retainedBytes());
             }
         }
-        // The index is newer than the sizes, so that the dirty bytes include every measured message.
-        var compacted =
-                compactor.inspect(compactable, dependencies.raft().status().appliedIndex(), check.isCurrent());
+        var compacted = compactor.inspect(compactable, check.isCurrent());
         boolean isSuspended = queues.isExpirySuspended(check.nowMillis());
         unreadNeededSinceIndex = topics.shortage().needsUnread() ? unreadNeededSinceIndex : check.appliedIndex();
         lastCut = check.usedRatio() < THRESHOLDS.earlyMove() ? Map.of() : lastCut;

@@ -28,6 +28,11 @@ public final class SpacePolicy {
     /** A cut of read messages frees this part of the limit in addition, because each cut and its trim visit all queues. */
     static final double READ_MARGIN_RATIO = 0.1;
 
+    /** A cut of unread messages costs a pass of each changed table. It waits for this multiple of a size, so that it stays rare. */
+    private static final double NAMESPACE_TRIGGER_FACTOR = 1.05;
+
+    private static final double DELETABLE_TRIGGER_FACTOR = 1.2;
+
     /** A topic or a namespace, which can be cut to any size down to its floor. */
     private record Claim(long floorBytes, long bytes) {
 
@@ -77,9 +82,10 @@ public final class SpacePolicy {
     }
 
     private long budgetBytes(double ratio, long dirtyBytes) {
+        double factor = ratio > THRESHOLDS.retained() ? DELETABLE_TRIGGER_FACTOR : 1;
         return Math.max(
                 Math.round(ratio * limits.limitBytes()),
-                undeletableBytes - dirtyBytes + (long) (DELETABLE_RATIO_MIN * limits.limitBytes()));
+                undeletableBytes - dirtyBytes + (long) (factor * DELETABLE_RATIO_MIN * limits.limitBytes()));
     }
 
     /** Takes the smallest backlogs of each namespace in turn, while they fit into the pool beside the reserves. */
@@ -122,10 +128,18 @@ public final class SpacePolicy {
         Map<Integer, Long> kept = new HashMap<>();
         backlogs.forEach((id, backlog) -> kept.put(id, backlog.retainedBytes() - dirtyBytes.getOrDefault(id, 0L)));
         liveByNamespace.forEach((name, topics) -> {
+            boolean isDirty = sum(
+                            topics,
+                            backlog -> dirtyBytes.getOrDefault(backlog.topic().topicId(), 0L))
+                    > 0;
             // A namespace's own limit takes precedence over the protection of its small backlogs.
             for (ToLongFunction<TopicBacklog> floor : List.<ToLongFunction<TopicBacklog>>of(
                     this::unreadFloor, this::smallBacklogFloor, this::lowestFloor)) {
-                kept.putAll(cutToFit(topics, kept, floor, limits.namespaces().storageLimitBytes(name)));
+                if (!isDirty
+                        || sum(topics, each -> kept.getOrDefault(each.topic().topicId(), 0L)) > triggerBytes(name)) {
+                    kept.putAll(
+                            cutToFit(topics, kept, floor, limits.namespaces().storageLimitBytes(name)));
+                }
             }
         });
         long dirty = sum(dirtyBytes.values(), bytes -> bytes);
@@ -148,6 +162,10 @@ public final class SpacePolicy {
         }
         dirtyBytes.forEach((id, bytes) -> kept.merge(id, bytes, Long::sum));
         return kept;
+    }
+
+    private long triggerBytes(String namespace) {
+        return (long) (NAMESPACE_TRIGGER_FACTOR * limits.namespaces().storageLimitBytes(namespace));
     }
 
     /** Returns the bytes that a topic keeps in any case. */
@@ -258,7 +276,7 @@ public final class SpacePolicy {
         return keep(THRESHOLDS.reclaim(), READ_MARGIN_RATIO, dirtyBytes);
     }
 
-    /** Returns by how much a topic can grow until any topic is cut, or until one loses unread messages; negative beyond that. */
+    /** Returns by how much a changed table can grow until any topic is cut, or until one loses unread messages; negative beyond that. */
     ToLongFunction<TopicBacklog> bytesUntilCut(boolean ofUnread) {
         Map<String, Long> byNamespace = new HashMap<>();
         liveByNamespace.forEach((name, topics) ->
@@ -266,8 +284,7 @@ public final class SpacePolicy {
         long freeBytes = budgetBytes(THRESHOLDS.reclaim(), 0) - sum(byNamespace.values(), bytes -> bytes);
         return backlog -> {
             String name = limits.namespaceOf(backlog.topic());
-            return Math.min(
-                    freeBytes, limits.namespaces().storageLimitBytes(name) - byNamespace.getOrDefault(name, 0L));
+            return Math.min(freeBytes, triggerBytes(name) - byNamespace.getOrDefault(name, 0L));
         };
     }
 

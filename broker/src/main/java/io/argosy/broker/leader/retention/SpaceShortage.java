@@ -91,9 +91,11 @@ record SpaceShortage(
                 removableBytes.equals(dirtyBytes) ? afterPasses : policy.bytesToKeep(removableBytes);
         Map<Integer, Long> kept = new HashMap<>();
         boolean defersCut = false;
+        boolean cutsReadFirst =
+                isSuspended || compacted.values().stream().anyMatch(state -> state.schedule() == Schedule.FAILING);
         for (TopicBacklog topic : all) {
             long bytes = Math.max(bytesOf(afterPasses, topic), Math.min(unreadBytes(topic), bytesOf(atBest, topic)));
-            if (isSuspended || topic.topic().isDeleted()) {
+            if (cutsReadFirst || topic.topic().isDeleted()) {
                 bytes = Math.min(bytes, Math.max(bytesOf(measured, topic), unreadBytes(topic)));
             }
             if (bytes < topic.retainedBytes()) {

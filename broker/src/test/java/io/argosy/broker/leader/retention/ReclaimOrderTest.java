@@ -10,11 +10,16 @@ import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.records.TestRecordBatch;
+import io.argosy.proto.v1.ClusterSettings;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -32,14 +37,18 @@ class ReclaimOrderTest extends HistoryFixture {
     private int updates;
 
     private void createTableAndLedger(Duration minLag) {
+        createTableAndLedger("", minLag);
+    }
+
+    private void createTableAndLedger(String prefix, Duration minLag) {
         leader.raft.trimOnlyWholeSegments();
         leader.commit(BrokerFixtures.compactedTopic(
                 now(),
-                "table",
+                prefix + "table",
                 1,
                 CompactionPolicy.of(
                         CleanupPolicy.COMPACT, Duration.ofDays(1).toMillis(), minLag.toMillis(), Long.MAX_VALUE, 0.5)));
-        ledger = createTopic("ledger", 1, THREE_DAYS);
+        ledger = createTopic(prefix + "ledger", 1, THREE_DAYS);
     }
 
     private void put(int key, byte @Nullable [] value) {
@@ -226,6 +235,97 @@ class ReclaimOrderTest extends HistoryFixture {
 
         assertThat(retention.status().compactionIssues()).containsEntry("table", CompactionIssue.FAILED);
         assertThat(startOffset(ledger)).isZero();
+    }
+
+    @Test
+    void passThatKeepsFailingCostsReadMessagesButNoSend() {
+        createTableAndLedger(Duration.ZERO);
+        IntStream.range(0, 30).forEach(i -> put(0, new byte[LIMIT_BYTES / 100]));
+        TrimFixture.moveAndTrimWholeLog(leader);
+        TrimFixture.corrupt(leader, files().get(0), 1000);
+
+        for (int percent = 1; percent <= 100; percent++) {
+            leader.nowMillis.addAndGet(10_000);
+            send(ledger, 1);
+            consumeUpTo(ledger, 5L * percent);
+        }
+
+        assertThat(retention.status().compactionIssues()).containsEntry("table", CompactionIssue.FAILED);
+    }
+
+    @Test
+    void valuesThatAreBeingAppliedCostNoUnreadMessage() {
+        createTableAndLedger(Duration.ZERO);
+        send(ledger, 70);
+        leader.raft.holdAppliedIndex();
+        IntStream.range(0, 10).forEach(i -> put(0, new byte[LIMIT_BYTES / 100]));
+
+        retention.check();
+
+        assertThat(startOffset(ledger)).isZero();
+    }
+
+    @Test
+    void fullNamespaceDoesNotRewriteItsTableForEachSend() {
+        var settings = ClusterSettings.newBuilder()
+                .addNamespaces("shop")
+                .putNamespaceStorageLimits("shop", LIMIT_BYTES / 2)
+                .build();
+        leader.commit(new ReplaceClusterSettings(
+                now(), 0, new SettingsVersion(new UUID(1, 1), 1, "g1", 1), ByteBuffer.wrap(settings.toByteArray())));
+        createTableAndLedger("shop%", Duration.ZERO);
+        update(10, 10);
+
+        assertThat(passesDuringFiftySends()).isBetween(1L, 6L);
+        assertThat(messages(ledger)).hasSizeBetween(195, 220);
+    }
+
+    @Test
+    void storageFullOfUndeletableMessagesDoesNotRewriteATableForEachSend() {
+        createTableAndLedger(Duration.ZERO);
+        update(10, 10);
+        send(createTopic("a", 1, FOREVER), 31);
+        send(createTopic("b", 1, FOREVER), 31);
+
+        assertThat(passesDuringFiftySends()).isBetween(1L, 12L);
+        assertThat(messages(ledger)).hasSizeBetween(22, 33);
+    }
+
+    private long passesDuringFiftySends() {
+        send(ledger, 45);
+        return IntStream.range(0, 50)
+                        .mapToLong(i -> {
+                            put(10, new byte[1]);
+                            leader.nowMillis.addAndGet(5000);
+                            store(ledger, 1);
+                            TrimFixture.checkAsTheBrokerDoes(retention);
+                            return leader.state
+                                    .history()
+                                    .manifest()
+                                    .compactionOf(TABLE)
+                                    .cleanIndex();
+                        })
+                        .distinct()
+                        .count()
+                - 1;
+    }
+
+    @Test
+    void cutByAgeKeepsTheUnreadMessagesOfAnOlderQueue() {
+        leader.raft.trimOnlyWholeSegments();
+        int stuck = createTopic("stuck", 2, THREE_DAYS);
+        int flood = createTopic("flood", 1, THREE_DAYS);
+        IntStream.range(0, 50).forEach(i -> leader.commit(batch(stuck, 1, 1, MESSAGE_BYTES)));
+        send(stuck, 20);
+        consumeUpTo(stuck, 90);
+
+        for (int percent = 1; percent <= 100; percent++) {
+            send(flood, 1);
+            consumeUpTo(flood, 5L * percent);
+        }
+
+        assertThat(startOffset(stuck)).isEqualTo(90);
+        assertThat(leader.queues.minOffset(stuck, 1)).isZero();
     }
 
     @Test
