@@ -27,6 +27,11 @@ public final class HistoryFileWriter {
     /** A file is full at half of this number. If one batch then exceeds it, the filter matches every search. */
     private static final int SEARCH_HASHES_MAX = 1 << 19;
 
+    /** A filter beyond both limits is replaced likewise. Otherwise moving tiny compressed records could cause a cut. */
+    private static final int SMALL_FILTER_BYTES = 1 << 10;
+
+    private static final int DATA_BYTES_PER_FILTER_BYTE_MIN = 16;
+
     private static final long HEADER = 0x4152474800000001L;
 
     /** The fields of an index range that the extents repeat. */
@@ -127,9 +132,12 @@ public final class HistoryFileWriter {
     /** Writes the index and the filter, and returns the command that stages the file. */
     public AddHistoryFile finish(long timestampMillis) throws IOException {
         endExtent();
-        ByteBuffer filter = searchHashCount < SEARCH_HASHES_MAX
-                ? BloomFilter.of(searchHashes, searchHashCount)
-                : BloomFilter.matchAll();
+        ByteBuffer filter = BloomFilter.of(searchHashes, searchHashCount);
+        if (searchHashCount == SEARCH_HASHES_MAX
+                || filter.remaining()
+                        > Math.max(SMALL_FILTER_BYTES, draft.sizeBytes() / DATA_BYTES_PER_FILTER_BYTE_MIN)) {
+            filter = BloomFilter.matchAll();
+        }
         double withFilter = 1 + (double) filter.remaining() / (draft.sizeBytes() + pagesBytes);
         List<HistoryExtent> extents = new ArrayList<>();
         for (Page page : pages) {

@@ -329,6 +329,22 @@ class ReclaimOrderTest extends HistoryFixture {
     }
 
     @Test
+    void searchFiltersOfMovedTinyRecordsCostNoUnreadMessage() {
+        leader.raft.trimOnlyWholeSegments();
+        int tiny = createTopic("tiny", 1, Duration.ofDays(30));
+        var batch = TestRecordBatch.of();
+        IntStream.range(0, 1000).forEach(i -> batch.add(now(), new byte[] {(byte) ('a' + i % 26)}, new byte[1]));
+        while (usedBytes() < 0.7 * LIMIT_BYTES) {
+            leader.commit(new PublishRecords(now(), tiny, 0, 0, now(), batch.build()));
+        }
+
+        settle();
+
+        assertThat(files()).isNotEmpty();
+        assertThat(startOffset(tiny)).isZero();
+    }
+
+    @Test
     void passThatTakesTooLongIsReportedUntilItEnds() {
         createTableAndLedger(Duration.ZERO);
         update(20, 20);
