@@ -194,8 +194,9 @@ record GoldenKafkaTopics(Map<String, Object> connection) {
             List<Future<?>> results = new ArrayList<>();
             for (String each : records) {
                 String[] parts = each.split("=", 2);
-                results.add(producer.send(
-                        new ProducerRecord<>(partition.topic(), parts[0], parts.length > 1 ? parts[1] : null)));
+                // A reopened broker has a fixed time, and would reject today's.
+                results.add(producer.send(new ProducerRecord<>(
+                        partition.topic(), null, 1L, parts[0], parts.length > 1 ? parts[1] : null)));
             }
             producer.flush();
             for (Future<?> result : results) {
