@@ -177,7 +177,12 @@ final class HistoryRetention implements RetentionCheck.Handler {
                     .ifPresent(
                             limit -> topicRates.put(backlog.topic().topicId(), (long) (limit.freeBytes() / seconds)));
         }
-        pacer.setPendingWork(pacer.secondsFor(planner.pendingJobBytes(lastMoveFreedSpace)), topicRates);
+        long bytes = planner.pendingJobBytes(lastMoveFreedSpace);
+        pacer.setPendingWork(
+                pacer.secondsFor(bytes),
+                (double) bytes
+                        / HistoryPlanner.jobBytes(planner.storage().check().usableBytes()),
+                topicRates);
     }
 
     private CompletableFuture<Void> run(RetentionAction action, RetentionCheck check) {

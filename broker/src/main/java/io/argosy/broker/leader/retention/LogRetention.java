@@ -239,7 +239,7 @@ public final class LogRetention {
             gate.setTrimBlockers(List.of());
         }
         if (!status.isLeader()) {
-            pacer.setPendingWork(0, Map.of());
+            pacer.setPendingWork(0, 0, Map.of());
         }
         waitingForBackup &= status.isLeader() && shortOfSpace;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".

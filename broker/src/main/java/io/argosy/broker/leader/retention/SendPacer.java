@@ -21,6 +21,8 @@ final class SendPacer {
     private volatile long roundEndMillis;
     private volatile long roundMillis;
     private volatile double pendingSeconds;
+    private volatile double pendingJobs;
+    private volatile long pendingSinceMillis;
     private volatile Map<Integer, Long> topicRates = Map.of();
 
     // Decaying sums over the rounds that ran a job. Used only on the thread of the jobs.
@@ -37,6 +39,7 @@ final class SendPacer {
     }
 
     void onRoundEnded(long startMillis) {
+        pendingJobs = 0;
         roundMillis = millisSince(startMillis);
         roundEndMillis = clock.millis();
     }
@@ -54,16 +57,20 @@ final class SendPacer {
 
     /**
      * @param seconds the time for which jobs must run before they free space
+     * @param jobs their number. Each is expected to take at least as long as the current one has
      * @param bytesPerSecondByTopicId the rates at which compacted topics do not fill their shares before their passes end
      */
-    void setPendingWork(double seconds, Map<Integer, Long> bytesPerSecondByTopicId) {
+    void setPendingWork(double seconds, double jobs, Map<Integer, Long> bytesPerSecondByTopicId) {
         pendingSeconds = seconds;
+        pendingSinceMillis = clock.millis();
+        pendingJobs = jobs;
         topicRates = bytesPerSecondByTopicId;
     }
 
     /** Returns the allowed bytes per second; empty if sends to the topic need not be slowed. */
     OptionalLong rateOf(int topicId, long freeBytes, boolean isTrimDue) {
-        double seconds = pendingSeconds
+        double seconds = Math.max(
+                        pendingSeconds, pendingJobs == 0 ? 0 : pendingJobs * millisSince(pendingSinceMillis) / 1000)
                 + (isTrimDue
                         ? Math.max(Math.max(ROUND_MILLIS_MIN, roundMillis), millisSince(roundEndMillis)) / 1000.0
                         : 0);

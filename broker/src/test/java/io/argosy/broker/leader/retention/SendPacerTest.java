@@ -16,10 +16,18 @@ class SendPacerTest {
 
         nowMillis = 2000;
         pacer.onJobsEnded(100, 0);
-        pacer.setPendingWork(pacer.secondsFor(500), Map.of(2, 7L));
+        pacer.setPendingWork(pacer.secondsFor(500), 5, Map.of(2, 7L));
 
         assertThat(pacer.rateOf(1, 1000, false)).hasValue(50);
         assertThat(pacer.rateOf(2, 1000, false)).hasValue(7);
+    }
+
+    @Test
+    void firstJobSlowsSendsBeforeItEnds() {
+        pacer.setPendingWork(0, 10, Map.of());
+        nowMillis = 2000;
+
+        assertThat(pacer.rateOf(1, 1000, false)).hasValue(25);
     }
 
     @Test
