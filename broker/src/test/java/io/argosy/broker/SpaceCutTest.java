@@ -266,7 +266,9 @@ final class SpaceCutTest {
         int topicId =
                 broker.leader().state().topics().topic(topic).orElseThrow().topicId();
         var command = new DeleteBefore(
-                System.currentTimeMillis(), List.of(new DeleteBefore.StartOffset(topicId, 0, offset)), cause);
+                broker.leader().state().machine().entryTimeMillis(),
+                List.of(new DeleteBefore.StartOffset(topicId, 0, offset)),
+                cause);
         CompletableFuture<Outcome<Object>> outcome = new CompletableFuture<>();
         broker.leader().proposer().propose(command, outcome::complete);
         assertThat(outcome.join()).matches(Outcome::isDone);

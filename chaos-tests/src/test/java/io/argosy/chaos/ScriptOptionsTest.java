@@ -32,7 +32,7 @@ class ScriptOptionsTest {
             quickstart.sh --messages 0    | --messages takes a number from 1 to 999999999, not '0'
             bench-backup.sh --parts x     | --parts takes latency, memory, replay and promotion, not 'x'
             bench-failover.sh --parts x   | --parts has an unknown name in 'x'
-            bench-reserve.sh --parts x    | --parts takes latency, memory, history and queues, not 'x'
+            bench-reserve.sh --parts x    | --parts takes latency, memory, history, queues, full and unread, not 'x'
             verify.sh --part raft         | --part needs --long
             verify.sh --long raft         | To select a part, write --part raft
             verify.sh --lint --long       | --lint and --long cannot be combined

@@ -103,6 +103,7 @@ public record TopicAtRisk(
         long retainableBytes = policy.retainableBytes(backlog);
         return hasHistoryFiles
                         && !backlog.topic().keepsAllWhenFull()
+                        && backlog.retainedBytes() > backlog.unreadBytes()
                         && nearlyFills(backlog.retainedBytes(), retainableBytes)
                 ? Optional.of(
                         new TopicAtRisk(backlog, retainableBytes, isProtected, Consequence.SHORTENS_RETENTION, largest))

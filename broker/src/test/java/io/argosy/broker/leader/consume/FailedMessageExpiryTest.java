@@ -362,9 +362,9 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).isEmpty();
         assertThat(logged.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .singleElement()
-                .asString()
-                .contains("the log is full");
+                .as("one warning per deletion; an expiry and a cut are separate ones")
+                .hasSize(leader.features.isOn(Feature.HISTORY_FILES) ? 2 : 1)
+                .allMatch(message -> message.contains("the log is full"));
         assertThat(leader.groupTable.group("g").orElseThrow().queues())
                 .singleElement()
                 .satisfies(queue -> assertThat(queue.inFlight()).isZero())

@@ -112,7 +112,7 @@ final class ErrorExplanations {
                         ? "ask an administrator for the permission on this topic or consumer group"
                         : "";
             case 40013 -> "the message's invisible duration has passed or it was redelivered; do not acknowledge it";
-            case 41301 -> "send a smaller body; the limit is 4 MiB unless the cluster says otherwise";
+            case 41301 -> "send a smaller body; the limit is 4 MiB unless the topic or the cluster has another";
             case 41302 -> "give the message at least one byte";
             case 43101 -> "properties, keys and tag together are limited to 16 KiB and 128 entries";
             case 40002 -> "topic names have 1 to 127 letters, digits, '.', '_', '-', '%' or '|'";

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
         },
         footer = {
             "argosy cluster init --hosts mq1,mq2,mq3 --when-full refuse --out conf",
-            "argosy cluster init --hosts mq4,mq5,mq6 --group g2 --name-servers mq1,mq2,mq3 --out conf"
+            "argosy cluster init --hosts mq4,mq5,mq6 --group g2 --name-servers mq1,mq2,mq3 --when-full refuse --out conf"
         })
 final class InitClusterCommand extends OfflineCommand implements Runnable {
 

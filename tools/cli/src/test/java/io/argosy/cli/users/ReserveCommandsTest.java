@@ -108,7 +108,9 @@ final class ReserveCommandsTest extends ClusterPerClass {
         runOk("produce ledger --count 1 --size 9KiB");
         awaitCommand()
                 .untilAsserted(() -> run("cluster status")
-                        .assertOutContains("topic ledger will reject new messages when its reserve is full"));
+                        .assertOutContains(
+                                "topic ledger will reject new messages when its reserve is full",
+                                "raise its --reserve if it has one"));
         runOk("produce ledger --count 1 --size 1KiB");
 
         runOk("raft transfer");

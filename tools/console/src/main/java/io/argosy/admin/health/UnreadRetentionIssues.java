@@ -127,12 +127,6 @@ public final class UnreadRetentionIssues {
                 describeRetentionProtection(risk, amounts)
                         + " Without protection, its unread messages are deleted when the storage is full.";
         };
-        boolean isLargest = risk.getLargestTopic().equals(risk.getTopic());
-        // The backlog of the topic that fills the storage is usually larger than any possible reserve.
-        String space = isLargest && !risk.getIsProtected()
-                ? ", or raise raft.maxBytes."
-                : ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
-                        + ShellQuoting.quoteLastArgument(risk.getTopic());
         String consume =
                 risk.getGroup().isEmpty() ? "Start its consumers" : "Start more consumers of " + risk.getGroup();
         String reader = ResourceNames.isDlqTopic(risk.getTopic()) ? "Redrive its dead letters" : consume;
@@ -143,8 +137,20 @@ public final class UnreadRetentionIssues {
                 risk.getKeepsForever()
                         ? "Raise raft.maxBytes or the --storage of its namespace, or "
                                 + shrinkAdvice(risk.getTopic(), risk.getCompacted())
-                        : reader + space,
+                        : reader + spaceAdvice(risk),
                 riskDetails(risk));
+    }
+
+    private static String spaceAdvice(TopicRisk risk) {
+        if (risk.getConsequence() == TopicRisk.Consequence.CONSEQUENCE_REJECTS_SENDS) {
+            // A first reserve would replace the topic's share with a lower limit.
+            return ", or raise its --reserve if it has one. If not, raise raft.maxBytes or the --storage of its namespace.";
+        }
+        // The backlog of the topic that fills the storage is usually larger than any possible reserve.
+        return risk.getLargestTopic().equals(risk.getTopic()) && !risk.getIsProtected()
+                ? ", or raise raft.maxBytes."
+                : ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
+                        + ShellQuoting.quoteLastArgument(risk.getTopic());
     }
 
     private static String describeKeeping(boolean compacted) {
@@ -156,8 +162,8 @@ public final class UnreadRetentionIssues {
                 HealthIssueKind.RETENTION_AT_RISK,
                 risk.getTopic(),
                 "topic " + risk.getTopic() + " retains " + TextFormatting.formatSize(risk.getRetainedBytes())
-                        + ". Beyond its share of " + TextFormatting.formatSize(risk.getShareBytes())
-                        + ", its read messages are deleted before their retention period ends. "
+                        + ". Beyond " + TextFormatting.formatSize(risk.getShareBytes())
+                        + ", its read messages can be deleted before their retention period ends. "
                         + describeLargestTopic(risk),
                 "Raise raft.maxBytes or the --storage of its namespace, or shorten the retention of the largest topics.",
                 riskDetails(risk));
