@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What consumers and operators see after a deletion for lack of space. Each topic has the consumer group of its name. */
+/** The view of consumers and operators after a deletion for lack of space. Each topic has the consumer group of its name. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SpaceCutTest {
 

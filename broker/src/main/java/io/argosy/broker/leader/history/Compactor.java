@@ -66,7 +66,7 @@ public final class Compactor {
     public record TopicState(
             Schedule schedule, long dirtyBytes, long lastPassIndex, boolean hasFailed, boolean isOverdue) {}
 
-    /** What this process remembers of a topic. It is forgotten when the topic's settings change. */
+    /** The local schedule of a topic. It is reset when the topic's settings change. */
     private static final class Passes {
         final CompactionPolicy policy;
         long pausedUntilMillis;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 
-/** What the {@link RetentionPlanner} decides. */
+/** A decision of the {@link RetentionPlanner}. */
 sealed interface RetentionAction {
 
     record SetLimit(long bytes) implements RetentionAction {}

@@ -76,7 +76,7 @@ record SpaceShortage(
             boolean limitsOthers = totalDirtyBytes / factor >= Math.min(untilAnyShare, untilCut.applyAsLong(topic))
                     && state.dirtyBytes()
                             >= Math.max(
-                                            totalDirtyBytes,
+                                            (double) totalDirtyBytes,
                                             DIRTY_RATIO_MIN * policy.limits().limitBytes())
                                     / compacted.size();
             if (isAwaited) {

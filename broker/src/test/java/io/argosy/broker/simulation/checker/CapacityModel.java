@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What each replica's disk could hold at each time, and the storage limit that follows from it. */
+/** The capacity of each replica's disk at each time, and the storage limit that follows from it. */
 public final class CapacityModel {
 
     /** The time after which less disk space lowers the limit. It is an hour in production. */
