@@ -27,12 +27,18 @@ public final class LogSpaceGate implements WriteGate {
     /** To avoid flapping, sends resume only this far below the threshold, as a fraction of the log's capacity. */
     private static final double RESUME_SENDS_HYSTERESIS_RATIO = 0.02;
 
+    /** Sends always get this rate, unless it would fill the storage in less than {@link #SECONDS_TO_FILL_MIN}. */
+    private static final long BYTES_PER_SECOND_MIN = 256 << 10;
+
+    private static final int SECONDS_TO_FILL_MIN = 128;
+
     private final RaftNode raft;
     private final SendPacer pacer;
     private final Supplier<RetentionObstacle> obstacle;
 
     private volatile double logUsedRatio;
     private volatile long bytesUntilFull;
+    private volatile long bytesPerSecondMin;
     private volatile boolean trimWaitsForBackup;
     private volatile Optional<String> logFullError = Optional.empty();
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
@@ -80,10 +86,11 @@ public final class LogSpaceGate implements WriteGate {
      * wait for the backup, so a trim that does is behind only once the storage is nearly full.
      */
     OptionalLong allowedBytesPerSecond(int topicId) {
-        return pacer.rateOf(
+        OptionalLong rate = pacer.rateOf(
                 topicId,
                 bytesUntilFull,
                 logUsedRatio >= (trimWaitsForBackup ? THRESHOLDS.nearlyFull() : THRESHOLDS.reclaim()));
+        return rate.isPresent() ? OptionalLong.of(Math.max(bytesPerSecondMin, rate.getAsLong())) : rate;
     }
 
     /**
@@ -103,6 +110,7 @@ public final class LogSpaceGate implements WriteGate {
         long logBytesMax = capacity.writableBytes();
         double share = (double) logBytes / logBytesMax;
         bytesUntilFull = (long) (THRESHOLDS.full() * capacity.usableBytes()) - logBytes;
+        bytesPerSecondMin = Math.min(BYTES_PER_SECOND_MIN, capacity.usableBytes() / SECONDS_TO_FILL_MIN);
         logUsedRatio = share;
         if (logFullError.isEmpty() && share >= THRESHOLDS.full()) {
             logFullError = Optional.of(capacity.describeLimit() + ". The log and the history files have "

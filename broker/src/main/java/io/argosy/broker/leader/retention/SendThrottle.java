@@ -17,7 +17,6 @@ import java.util.function.IntFunction;
  */
 public final class SendThrottle {
 
-    private static final long BYTES_PER_SECOND_MIN = 256 << 10;
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Well below the 3 s after which RocketMQ's clients retry a send. */
@@ -96,7 +95,7 @@ public final class SendThrottle {
             topicNanos.clear();
             busiestTopicNanos = 0;
         }
-        long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, allowedRate);
+        long bytesPerSecond = Math.max(1, allowedRate);
         long costNanos = TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
         throttledUntilNanos = nowNanos + aheadNanos + costNanos;
         long nanos = topicNanos.merge(topicId, Math.max(1, costNanos), Long::sum);

@@ -65,7 +65,8 @@ class HistoryCheckerSeedsTest {
         320_000_829,
         320_003_517,
         5_224,
-        9_710
+        9_710,
+        148_098_798
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
