@@ -93,14 +93,15 @@ final class TombstoneMarginsTest extends HistoryFixture {
     @Test
     void fullStorageAcceptsTombstonesUpToTheSpaceForJobs() {
         fill(0);
-        var capacity = new StorageCapacity(100, true, 100, 100, 100);
+        long bytes = 100 << 20;
+        var capacity = new StorageCapacity(bytes, true, bytes, bytes, bytes);
 
-        retention.gate().onLogMeasured(92, capacity);
+        retention.gate().onLogMeasured(92 << 20, capacity);
         assertThat(send(0, 3, "")).isEqualTo(3);
         assertThat(send(0, 1, "v")).isZero();
         assertThat(lastError).contains("log full");
 
-        retention.gate().onLogMeasured(96, capacity);
+        retention.gate().onLogMeasured(96 << 20, capacity);
         assertThat(send(3, 4, "")).isZero();
     }
 
