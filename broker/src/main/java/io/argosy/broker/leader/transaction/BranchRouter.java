@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,17 +84,23 @@ public final class BranchRouter {
 
     /** Returns whether the cluster has never had the broker group, as in a copy that was restored without it. */
     public boolean isUnknown(String name) {
-        return listingsOf(name).allMatch(listing -> isSelf(listing.uuid()));
+        return isUnknown(listingsOf(name));
+    }
+
+    private boolean isUnknown(List<Listing> named) {
+        return named.stream().allMatch(listing -> isSelf(listing.uuid()));
     }
 
     boolean isRemoved(String name) {
-        return !isUnknown(name) && listingsOf(name).allMatch(Listing::removed);
+        List<Listing> named = listingsOf(name);
+        return !isUnknown(named) && named.stream().allMatch(Listing::removed);
     }
 
-    private Stream<Listing> listingsOf(String name) {
+    private List<Listing> listingsOf(String name) {
         return cluster.get().stream()
                 .flatMap(all -> all.view().directory().merge(all.stored()).listings().stream())
-                .filter(listing -> listing.name().equals(name));
+                .filter(listing -> listing.name().equals(name))
+                .toList();
     }
 
     boolean isSaturated() {
@@ -129,7 +134,7 @@ public final class BranchRouter {
 
     /** While a broker group and its replacement are both listed, neither is known to have the transaction. */
     private CompletableFuture<BranchOutcome> send(String name, BranchCommand step) {
-        List<UUID> named = listingsOf(name)
+        List<UUID> named = listingsOf(name).stream()
                 .filter(listing -> !listing.removed())
                 .map(Listing::uuid)
                 .toList();
