@@ -54,9 +54,11 @@ final class PartReconciler {
         }
         String own = broker.ownGroup().get().name();
         var fences = topics.parts().copyOfFences();
+        ClusterView view = cluster.view();
         for (TopicView topic : topics.allIncludingDeleted()) {
-            var round = new PartRound(broker, host, fences, cluster.view(), own, topic.name(), TopicSettings.NONE);
-            if (topic.pinned() && needsStep(topic, round)) {
+            if (topic.pinned()
+                    && needsStep(
+                            topic, new PartRound(broker, host, fences, view, own, topic.name(), TopicSettings.NONE))) {
                 pass = pass.thenCompose(done -> reconcile(topic.topicId())).handle((done, failure) -> {
                     if (failure == null
                             || (failure.getCause() instanceof PartError error && error.kind() == Kind.OVERTAKEN)) {
