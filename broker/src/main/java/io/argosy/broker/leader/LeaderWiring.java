@@ -233,14 +233,7 @@ public final class LeaderWiring {
         state.consumerGroups().setReadByKafka(consumerGroups::isReadByKafka);
         noEffectExplainer = new NoEffectCommandExplainer(consumerGroups, clients, state.consumerGroups());
         kafkaTransactions = new TransactionService(new TransactionService.Dependencies(
-                dependencies.group,
-                state,
-                service.kafka(),
-                proposer,
-                leadership,
-                dependencies.timers,
-                clock,
-                dependencies.randomLongs));
+                state, service.kafka(), proposer, leadership, dependencies.timers, clock, dependencies.randomLongs));
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,
                 state.consumerGroups(),

@@ -25,7 +25,6 @@ public final class TransactionService {
 
     /** The collaborators of the service. */
     public record Dependencies(
-            String brokerGroup,
             ReplicatedState state,
             GroupCoordinator groups,
             CommandProposer proposer,
@@ -46,7 +45,7 @@ public final class TransactionService {
         GroupCoordinator groups = dependencies.groups;
         distributed = dependencies.state.transactions().distributed();
         router = new BranchRouter(
-                dependencies.brokerGroup,
+                groups.offsets().brokerGroup(),
                 groups.offsets().cluster(),
                 groups::isCoordinatingBrokerGroup,
                 dependencies.proposer);
@@ -72,8 +71,9 @@ public final class TransactionService {
     /** Call it about twice a second. */
     public synchronized void poll(long nowNanos) {
         coordinator.abortExpired(nowNanos);
-        driver.poll(isServing());
-        if (isServing()) {
+        boolean serving = isServing();
+        driver.poll(serving);
+        if (serving) {
             participant.poll(nowNanos);
         }
     }

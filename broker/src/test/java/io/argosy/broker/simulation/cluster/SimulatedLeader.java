@@ -144,7 +144,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 loop);
         coordinator = service.kafka();
         transactions = new TransactionService(new TransactionService.Dependencies(
-                name, replica.state, coordinator, proposer, leadership, this, loop, world.random::nextLong));
+                replica.state, coordinator, proposer, leadership, this, loop, world.random::nextLong));
         publisher = new RecordBatchProposer(
                 proposer,
                 LeaderFixture.topicResolver(proposer, replica.state, replica.autoCreate, replica.gate, loop),
