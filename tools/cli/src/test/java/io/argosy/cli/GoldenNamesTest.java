@@ -53,10 +53,11 @@ final class GoldenNamesTest {
     }
 
     @Test
-    void noOutputFieldIsRemoved() throws IOException {
+    void noOutputFieldIsRemoved() throws Exception {
         Set<String> fields = new TreeSet<>();
         changeUsers(fields);
         sendAndReceive(fields);
+        usePartitions(fields);
         runFileCommands(fields);
         runAdminCommands(fields);
 
@@ -200,6 +201,35 @@ final class GoldenNamesTest {
             }
         }
         addOutputFields(Run.of("log dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
+    }
+
+    /** Some fields appear only for a topic with a partition map, or for a record in Confluent's framing. */
+    private void usePartitions(Set<String> fields) throws Exception {
+        Path framed = Files.writeString(
+                directory.resolve("framed"), "{\"keyBase64\": \"AAAAAAf/\", \"bodyBase64\": \"AAAAAAf/\"}\n");
+        GrowingCluster cluster = new GrowingCluster() {};
+        cluster.start(Files.createDirectory(directory.resolve("groups")));
+        try {
+            cluster.createTopic("t --pin --groups 2 --queues 2");
+            cluster.awaitPartitions("t", 2);
+            cluster.runOk("g1", "produce t --format json -f " + framed);
+            String id =
+                    cluster.runForJson("message list t").findValue("messageId").asText();
+            for (String line : List.of(
+                    "produce t -m x",
+                    "topic list",
+                    "topic describe t",
+                    "topic alter t --retention 1h --dry-run",
+                    "message get " + id,
+                    "message explain " + id,
+                    "consume t -g g -n 2",
+                    "group describe g",
+                    "group seek g t --to-earliest")) {
+                addOutputFields(cluster.runOk("g1", line + " -o jsonl"), fields);
+            }
+        } finally {
+            cluster.stop();
+        }
     }
 
     private void runFileCommands(Set<String> fields) throws IOException {

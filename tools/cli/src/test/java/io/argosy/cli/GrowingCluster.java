@@ -2,6 +2,7 @@ package io.argosy.cli;
 
 import static io.argosy.cli.TestClusters.awaitCommand;
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.broker.Broker;
@@ -149,6 +150,14 @@ abstract class GrowingCluster {
                         "--secret-file=" + secretFile)
                 .assertSucceeded()
                 .json();
+    }
+
+    final void awaitPartitions(String topic, int count) {
+        awaitCommand().untilAsserted(() -> {
+            try (var client = client("g1")) {
+                assertThat(client.partitionMap(topic)).hasSize(count);
+            }
+        });
     }
 
     final String runForJsonField(String line, String field) throws IOException {

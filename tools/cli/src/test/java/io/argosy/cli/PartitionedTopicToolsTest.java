@@ -61,14 +61,6 @@ final class PartitionedTopicToolsTest extends GrowingCluster {
         return runOk("g1", line);
     }
 
-    private void awaitPartitions(String topic, int count) {
-        awaitCommand().untilAsserted(() -> {
-            try (var client = client("g1")) {
-                assertThat(client.partitionMap(topic)).hasSize(count);
-            }
-        });
-    }
-
     private List<String> hosts(String topic) throws IOException {
         return runForJson("topic describe " + topic).get("queueList").findValuesAsText("brokerGroup");
     }
