@@ -46,6 +46,8 @@
     <protobuf.version>3.25.9</protobuf.version>
     <rocketmq-proto.version>2.1.2</rocketmq-proto.version>
     <rocketmq-client.version>5.2.0</rocketmq-client.version>
+    <nimbus-jose.version>10.10</nimbus-jose.version>
+    <nimbus-oidc.version>11.39</nimbus-oidc.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <zstd.version>1.6.0-1</zstd.version>
@@ -158,6 +160,16 @@
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>1.8</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>oauth2-oidc-sdk</artifactId>
+        <version>${nimbus-oidc.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.server.config.HostPort;
 import io.argosy.server.doctor.SystemCheckResult;
+import io.argosy.wire.name.HostPortFormat;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /**
  * Checks that a replica listens on the addresses that it advertises. It resolves host names but opens no connection.
@@ -19,8 +19,6 @@ import java.util.regex.Pattern;
 record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocketAddress> resolver) {
 
     /** Matches by text, because a name may resolve to loopback here and to this machine's address elsewhere. */
-    private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
-
     List<SystemCheckResult> runAll() {
         BrokerConfig.Listen listen = config.listen();
         List<SystemCheckResult> all = new ArrayList<>(List.of(
@@ -116,7 +114,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
     }
 
     static boolean isLoopback(HostPort address) {
-        return LOOPBACK.matcher(address.host()).matches();
+        return HostPortFormat.isLoopback(address.host());
     }
 
     private Optional<InetAddress> resolve(HostPort address) {

@@ -255,6 +255,7 @@ public final class Broker implements AutoCloseable {
             context.credentials.reload();
             leader.runPeriodicTasks(admin::fetchFeatureLevel);
             ports.clusterSettingsSync.poll();
+            ports.clientServer.endRevokedReceiveCalls();
             ports.topicAndGroupSync.poll();
             ports.queueListRecorder.poll();
             ports.pollPlacements();

@@ -138,6 +138,7 @@ final class BrokerListenerWiring {
                 replica.otherGroupRoutes::possibleClusterSettingsSources,
                 topicAndGroupSync::isSynced);
         replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
+        replica.authorizer.tokens().suspendWhile(() -> !leadership.view().isLeader() && replica.node.isStale());
         clusterSettingsSync = new ClusterSettingsSync(leading, otherBrokerGroupConnections, startupGate, context.clock);
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);

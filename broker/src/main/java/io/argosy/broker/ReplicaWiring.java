@@ -3,6 +3,7 @@ package io.argosy.broker;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.access.ClientNamespaces;
+import io.argosy.broker.leader.access.token.TokenVerifier;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.quota.CreationQuotas;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
@@ -124,7 +125,8 @@ final class ReplicaWiring {
                         context.prover,
                         config.registrationHeartbeat(),
                         config.dataDir()));
-        authorizer = new ClientAuthorizer(context.secret, context.clock, context.nanoClock);
+        TokenVerifier tokens = lifecycle.add("token keys", new TokenVerifier(config.dataDir(), context.clock));
+        authorizer = new ClientAuthorizer(context.secret, tokens, context.clock, context.nanoClock);
         authorizer.openTo(config.openTo());
         authorizer.watchSettings(state.settings());
         namespaces.watchSettings(state.settings());

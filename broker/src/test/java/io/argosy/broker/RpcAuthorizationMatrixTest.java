@@ -315,7 +315,8 @@ class RpcAuthorizationMatrixTest {
         new RowGroup(rows, admin, Requirement.TO_BE_SUPERUSER)
                 .addWithEmptyRequest(
                         "DescribeSettings", "ReplaceSettings", "ListMissingRights", "ChangeStage", "ChangeBackup")
-                .addWithEmptyRequest("DescribeLeft", "ForgetBrokerGroup", "Diagnostics", "SealSecret", "ListChanges");
+                .addWithEmptyRequest("DescribeLeft", "ForgetBrokerGroup", "Diagnostics", "SealSecret", "ListChanges")
+                .addWithEmptyRequest("CheckToken");
         new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
                 .addWithEmptyRequest("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
                 .addWithEmptyRequest(

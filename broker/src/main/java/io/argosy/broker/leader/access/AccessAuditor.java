@@ -6,6 +6,7 @@ import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.server.remoting.RemotingAuditLog;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.HostPortFormat;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -33,7 +34,7 @@ public final class AccessAuditor {
     /** The hourly limit for each kind of audit event (read, denied request or failed login). */
     static final int EVENTS_MAX = 1_000;
 
-    /** The hourly limit per kind of event and user. Anonymous callers are counted per host. */
+    /** The hourly limit per kind of event and user or token holder. Anonymous callers are counted per host. */
     static final int EVENTS_PER_CALLER_MAX = 200;
 
     /** The length to which the user name of a failed login is truncated in the audit event. */
@@ -104,6 +105,15 @@ public final class AccessAuditor {
         this.failedLogins = new FailedLoginCounter();
     }
 
+    /** Returns the caller as audit events name it. */
+    public static PassedOnBy callerOf(AuthenticationResult identity, String address) {
+        PassedOnBy.Builder caller = PassedOnBy.newBuilder()
+                .setUser(identity.isAuthenticated() ? identity.user() : ANONYMOUS)
+                .setAddress(address);
+        identity.token().ifPresent(token -> caller.setPerson(token.person()).setSubject(token.subject()));
+        return caller.build();
+    }
+
     /** Sets the callback that receives the audit events. */
     public void setSink(Consumer<ChangeNote> list) {
         sink = list;
@@ -162,7 +172,7 @@ public final class AccessAuditor {
     private void emit(NoteKind kind, PassedOnBy by, String action, String resource, String details) {
         String caller = by.getUser().isEmpty() || by.getUser().equals(ANONYMOUS)
                 ? HostPortFormat.host(by.getAddress())
-                : by.getUser();
+                : by.getUser() + ' ' + by.getSubject();
         long now = clock.millis();
         int count;
         synchronized (recentByKind) {

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.access.token.TokenVerifier;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
@@ -23,6 +24,7 @@ import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.BearerTokens;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.ClientHeaders;
@@ -51,6 +53,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private static final Logger log = LoggerFactory.getLogger(ClientAuthorizer.class);
 
     private final ClusterSecret secret;
+    private final TokenVerifier tokens;
     private final LongSupplier nanoClock;
     private final MissingPermissionTracker missingPermissionTracker;
     private volatile AccessTable table = AccessTable.NONE;
@@ -62,7 +65,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private volatile OpenTo openTo = OpenTo.EVERYBODY;
     private volatile BooleanSupplier settingsSynced = () -> true;
 
-    public ClientAuthorizer(ClusterSecret secret, InstantSource clock, LongSupplier nanoClock) {
+    public ClientAuthorizer(ClusterSecret secret, TokenVerifier tokens, InstantSource clock, LongSupplier nanoClock) {
+        this.tokens = tokens;
         this.nanoClock = nanoClock;
         this.secret = secret;
         this.missingPermissionTracker = new MissingPermissionTracker(clock);
@@ -98,6 +102,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         try {
             ClusterSettings content = ClusterSettings.parseFrom(settings.content());
             next = AccessTable.of(content, secret, user -> oldSecretLastUsedNanos.put(user, nanoClock.getAsLong()));
+            tokens.applySettings(content);
             oldSecretLastUsedNanos
                     .keySet()
                     .retainAll(content.getUsersList().stream()
@@ -145,11 +150,45 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Identifies the client's user by its access key, or else by its TLS certificate. The user is identified even while
-     * access control is off, because access control may be turned on before the request completes.
+     * Identifies the client's user by its token or access key, or else by its TLS certificate. The user is identified
+     * even while access control is off, because access control may be turned on before the request completes.
      */
     public AuthenticationResult identify(ClientHeaders headers) {
-        return blockIfAnonymous(table.identifyCaller(headers), headers.fromRemoteHost());
+        return hasToken(headers)
+                ? identifyByToken(headers)
+                : blockIfAnonymous(
+                        explainIgnoredToken(table.identifyCaller(headers), headers), headers.fromRemoteHost());
+    }
+
+    /** Identifies the caller of an admin request, whose signature must be recent. */
+    public AuthenticationResult identifyAdminCaller(ClientHeaders headers) {
+        return hasToken(headers)
+                ? identifyByToken(headers)
+                : explainIgnoredToken(table.identifyAdminCaller(headers), headers);
+    }
+
+    /** A cluster without an issuer ignores tokens. */
+    private boolean hasToken(ClientHeaders headers) {
+        return tokens.hasIssuers() && BearerTokens.isBearer(headers.authorization());
+    }
+
+    private AuthenticationResult identifyByToken(ClientHeaders headers) {
+        return headers.plaintext() && (headers.fromRemoteHost() || !trustsLocalAddresses())
+                ? AuthenticationResult.rejectedToken("it was sent without TLS; enable TLS in the client")
+                : tokens.identify(headers.authorization(), headers.tokenUser());
+    }
+
+    private static AuthenticationResult explainIgnoredToken(AuthenticationResult identity, ClientHeaders headers) {
+        return BearerTokens.isBearer(headers.authorization()) && identity.equals(AuthenticationResult.NONE)
+                ? new AuthenticationResult(
+                        "",
+                        "it sends a token, but the cluster has no token issuer; an operator adds one with 'argosy"
+                                + " cluster oidc add'")
+                : identity;
+    }
+
+    public TokenVerifier tokens() {
+        return tokens;
     }
 
     /** Identifies a client that has presented no access key, by its TLS certificate if it has one. */
@@ -184,22 +223,26 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
             return Optional.empty();
         }
         AuthenticationResult key = signed.get();
-        return anonymousRemoteAccessError(
-                        key.equals(AuthenticationResult.NONE) ? identify(connection) : blockIfAnonymous(key, true))
+        return blockedError(key.equals(AuthenticationResult.NONE) ? identify(connection) : blockIfAnonymous(key, true))
                 .map(BrokerError::text);
     }
 
-    private Optional<BrokerError> anonymousRemoteAccessError(AuthenticationResult identity) {
-        return identity.isRemoteAccessDenied()
-                ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.denialText(trustsLocalAddresses())))
-                : Optional.empty();
+    private Optional<BrokerError> blockedError(AuthenticationResult identity) {
+        if (!identity.isBlocked()) {
+            return Optional.empty();
+        }
+        return Optional.of(new BrokerError(
+                identity.isRetriable() ? ErrorCode.HA_NOT_AVAILABLE : ErrorCode.UNAUTHORIZED,
+                identity.isRemoteAccessDenied()
+                        ? identity.denialText(trustsLocalAddresses())
+                        : identity.failureReason()));
     }
 
-    /** Rejects an anonymous client if {@link OpenTo} requires a user. Verifies the signature only in that case. */
-    private Optional<BrokerError> anonymousRemoteAccessError(
+    /** Rejects an invalid token, and an anonymous client if {@link OpenTo} requires a user. Verifies nothing else. */
+    private Optional<BrokerError> blockedError(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
-        return openTo.requiresUser(headers.fromRemoteHost())
-                ? anonymousRemoteAccessError(identity.apply(headers))
+        return openTo.requiresUser(headers.fromRemoteHost()) || hasToken(headers)
+                ? blockedError(identity.apply(headers))
                 : Optional.empty();
     }
 
@@ -275,7 +318,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
-        if (openTo != OpenTo.EVERYBODY && caller.identity().isRemoteAccessDenied()) {
+        if ((openTo != OpenTo.EVERYBODY || tokens.hasIssuers())
+                && caller.identity().isBlocked()) {
             return false;
         }
         AccessTable now = table;
@@ -305,8 +349,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     private BrokerError permissionDeniedError(Caller caller, List<AccessPermission> lacking) {
         AuthenticationResult identity = caller.identity();
-        if (identity.isRemoteAccessDenied()) {
-            return anonymousRemoteAccessError(identity).orElseThrow();
+        if (identity.isBlocked()) {
+            return blockedError(identity).orElseThrow();
         }
         AccessTable now = table;
         if (now.isAccessControlOff()) {
@@ -343,7 +387,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     /** Returns an error unless the client may use the consumer group and the topics that it declares. */
     public Optional<BrokerError> authorizationError(ClientHeaders headers, String address, AccessClaim claim) {
         AccessTable now = table;
-        Optional<BrokerError> denied = anonymousRemoteAccessError(headers, this::identify);
+        Optional<BrokerError> denied = blockedError(headers, this::identify);
         if (denied.isPresent() || now.isAccessControlOff()) {
             return denied;
         }
@@ -378,7 +422,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public Optional<BrokerError> routeLookupError(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
-        Optional<BrokerError> denied = anonymousRemoteAccessError(headers, this::identifyForwardedClient);
+        Optional<BrokerError> denied = blockedError(headers, this::identifyForwardedClient);
         if (denied.isPresent() || now.isAccessControlOff() || now.isAuthorizationLogOnly()) {
             return denied;
         }
@@ -428,8 +472,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     /** Returns an error if every operation would be denied. Call this before allocating state for the client. */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
-        if (identity.isRemoteAccessDenied()) {
-            return anonymousRemoteAccessError(identity);
+        if (identity.isBlocked()) {
+            return blockedError(identity);
         }
         AccessTable now = table;
         if (now.isAccessControlOff()) {

@@ -64,7 +64,11 @@ public final class MissingPermissionTracker {
      * The key under which occurrences of a missing permission are merged. It excludes the client ID, which changes
      * whenever an application restarts.
      */
-    private record Key(AuthenticationResult identity, AccessPermission permission, boolean routeLookupOnly) {}
+    private record Key(String user, String failureReason, AccessPermission permission, boolean routeLookupOnly) {
+        Key(AuthenticationResult identity, AccessPermission permission, boolean routeLookupOnly) {
+            this(identity.user(), identity.failureReason(), permission, routeLookupOnly);
+        }
+    }
 
     private final Map<Key, MissingPermission> entries = new ConcurrentHashMap<>();
 

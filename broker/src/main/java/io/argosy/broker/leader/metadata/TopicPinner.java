@@ -11,7 +11,6 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.ChangeOutcome;
-import io.argosy.proto.v1.PassedOnBy;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
@@ -73,9 +72,8 @@ public final class TopicPinner {
 
     /** Returns a future of the event's number, which completes only if the event is stored. */
     private CompletableFuture<Long> recordEvent(Caller caller, TopicView topic) {
-        String user = caller.identity().isAuthenticated() ? caller.identity().user() : AccessAuditor.ANONYMOUS;
         ChangeNote note = ChangeNote.newBuilder()
-                .setBy(PassedOnBy.newBuilder().setUser(user).setAddress(caller.address()))
+                .setBy(AccessAuditor.callerOf(caller.identity(), caller.address()))
                 .setAction("pin topic")
                 .setResource("topic:" + topic.name())
                 .setDetails("a Kafka client uses the topic")

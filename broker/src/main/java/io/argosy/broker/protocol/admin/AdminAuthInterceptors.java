@@ -24,6 +24,7 @@ import io.grpc.Status;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -79,17 +80,14 @@ final class AdminAuthInterceptors {
             } catch (InvalidProtocolBufferException e) {
                 return reject(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
             }
-            boolean isHere = by.equals(PassedOnBy.getDefaultInstance());
+            if (by.equals(PassedOnBy.getDefaultInstance())) {
+                by = PassedOnBy.newBuilder()
+                        .setPrincipal(Objects.requireNonNullElse(PeerAuthenticator.PRINCIPAL.get(), ""))
+                        .setAddress(addressOf(call))
+                        .build();
+            }
             AdminCaller operator = new AdminCaller(
-                    by.getUser(),
-                    isHere
-                            ? Optional.ofNullable(PeerAuthenticator.PRINCIPAL.get())
-                                    .orElse("")
-                            : by.getPrincipal(),
-                    isHere ? addressOf(call) : by.getAddress(),
-                    isSecureChannel(call, authorizer),
-                    isPassedOn,
-                    authorizer.table());
+                    by, Optional.empty(), isSecureChannel(call, authorizer), isPassedOn, authorizer.table());
             return Contexts.interceptCall(operator.attachTo(Context.current()), call, headers, next);
         }
 
@@ -99,7 +97,7 @@ final class AdminAuthInterceptors {
         }
     }
 
-    /** Authenticates callers on the client port by their request signature, even if access control is disabled. */
+    /** Authenticates callers on the client port by their signature or token, even if access control is disabled. */
     static final class UserAuthInterceptor implements ServerInterceptor {
         private final ClientAuthorizer authorizer;
         private final AccessAuditor auditor;
@@ -117,7 +115,10 @@ final class AdminAuthInterceptors {
             ClientHeaders told = ClientHeaders.of(headers);
             String address = addressOf(call);
             AccessTable table = authorizer.table();
-            AuthenticationResult identity = identify(table, told, HostPortFormat.host(address));
+            AuthenticationResult identity = identify(told, HostPortFormat.host(address));
+            if (identity.isRetriable()) {
+                return reject(call, Status.UNAVAILABLE, identity.failureReason());
+            }
             if (!identity.isAuthenticated()) {
                 if (identity.equals(AuthenticationResult.NONE)) {
                     return reject(
@@ -129,8 +130,12 @@ final class AdminAuthInterceptors {
                         address, AccessTable.accessKey(told.authorization()), identity.failureReason());
                 return reject(call, Status.UNAUTHENTICATED, identity.failureReason());
             }
-            AdminCaller operator =
-                    new AdminCaller(identity.user(), "", address, isSecureChannel(call, authorizer), false, table);
+            AdminCaller operator = new AdminCaller(
+                    AccessAuditor.callerOf(identity, address),
+                    identity.token(),
+                    isSecureChannel(call, authorizer),
+                    false,
+                    table);
             ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, auditor);
             if (!operator.isSecureChannel() && table.signaturesExpire()) {
                 return reject(
@@ -143,10 +148,10 @@ final class AdminAuthInterceptors {
             return Contexts.interceptCall(operator.attachTo(targeted), watched, headers, next);
         }
 
-        private AuthenticationResult identify(AccessTable table, ClientHeaders told, String host) {
+        private AuthenticationResult identify(ClientHeaders told, String host) {
             // Verify the secret before counting failed logins, so that a correct secret is always accepted. Otherwise
             // anyone could lock a user out by failing to log in.
-            AuthenticationResult identity = table.identifyAdminCaller(told);
+            AuthenticationResult identity = authorizer.identifyAdminCaller(told);
             String user = AccessTable.accessKey(told.authorization());
             if (identity.isAuthenticated()) {
                 failedLogins.onSuccess(host, user);
@@ -176,7 +181,7 @@ final class AdminAuthInterceptors {
             @Nullable Iterable<byte[]> resources = trailers.removeAll(DENIED_RESOURCE);
             if (end.getCode() == Status.Code.PERMISSION_DENIED) {
                 auditor.recordDenial(
-                        caller.toProto(),
+                        caller.origin(),
                         String.valueOf(getMethodDescriptor().getBareMethodName()),
                         resources == null ? "" : new String(resources.iterator().next(), StandardCharsets.UTF_8),
                         String.valueOf(end.getDescription()));

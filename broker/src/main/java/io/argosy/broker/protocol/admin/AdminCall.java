@@ -89,7 +89,7 @@ final class AdminCall<A> {
     }
 
     <Q, R> CompletableFuture<R> sendTo(String brokerGroup, MethodDescriptor<Q, R> rpc, Q request) {
-        return peerClient.delegate(dependencies.otherGroups().groups(), brokerGroup, caller.toProto(), rpc, request);
+        return peerClient.delegate(dependencies.otherGroups().groups(), brokerGroup, caller.origin(), rpc, request);
     }
 
     /** Collects the responses by broker group. An unresponsive broker group gets the status "no leader". */

@@ -5,6 +5,7 @@ import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.TokenLogin;
 import io.argosy.wire.grpc.BlockingRpcExecutor;
 import io.argosy.wire.name.ResourceNames;
 import io.grpc.Context;
@@ -14,16 +15,14 @@ import java.util.Optional;
  * The caller of an admin request: either a user with permissions, or a holder of the cluster secret, who may do
  * everything.
  *
- * @param user the user name; empty for a holder of the cluster secret
- * @param principal the name that a holder of the cluster secret declared for itself
- * @param address the remote address of the connection, as host:port
+ * @param origin who has sent the request; its user is empty for a holder of the cluster secret
+ * @param token the caller's token, if this replica has verified one
  * @param isSecureChannel whether the connection is encrypted or is known to come from the same machine
  * @param isForwarded whether another replica forwarded the request
  */
 record AdminCaller(
-        String user,
-        String principal,
-        String address,
+        PassedOnBy origin,
+        Optional<TokenLogin> token,
         boolean isSecureChannel,
         boolean isForwarded,
         AccessTable permissions) {
@@ -41,15 +40,19 @@ record AdminCaller(
 
     Context attachTo(Context context) {
         Context own = context.withValue(CURRENT, this);
-        return isUser() ? BlockingRpcExecutor.callerContext(user, own) : own;
+        return isUser() ? BlockingRpcExecutor.callerContext(user(), own) : own;
+    }
+
+    String user() {
+        return origin.getUser();
     }
 
     boolean isUser() {
-        return !user.isEmpty();
+        return !user().isEmpty();
     }
 
     boolean isSuperuser() {
-        return !isUser() || permissions.isSuperuser(user);
+        return !isUser() || permissions.isSuperuser(user());
     }
 
     boolean isAllowed(Action action, Resource resource, String name) {
@@ -63,12 +66,12 @@ record AdminCaller(
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;
         AccessPermission wanted = AccessPermission.forAction(action, resource, owner);
-        return !isUser() || permissions.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
+        return !isUser() || permissions.allows(user(), wanted) ? Optional.empty() : Optional.of(wanted);
     }
 
     /** Returns whether responses may include figures about the whole broker group. */
     boolean canSeeCluster() {
-        return !isUser() || permissions.allows(user, AccessPermission.DESCRIBE_CLUSTER);
+        return !isUser() || permissions.allows(user(), AccessPermission.DESCRIBE_CLUSTER);
     }
 
     boolean canSeeTopic(String name) {
@@ -80,19 +83,11 @@ record AdminCaller(
     }
 
     String denialText(AccessPermission lacks) {
-        return lacks.denialText(user);
+        return lacks.denialText(user());
     }
 
     /** Returns the resource of the permission, such as {@code topic:orders}. */
     static String formatResource(AccessPermission lacks) {
         return lacks.truncatedResourceText();
-    }
-
-    PassedOnBy toProto() {
-        return PassedOnBy.newBuilder()
-                .setUser(user)
-                .setPrincipal(principal)
-                .setAddress(address)
-                .build();
     }
 }

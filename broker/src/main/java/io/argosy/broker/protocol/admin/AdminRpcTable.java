@@ -367,6 +367,10 @@ final class AdminRpcTable {
                 AdminGrpc.getSealSecretMethod(),
                 RequiredAccess.superuser(),
                 (request, call) -> call.respond(secrets.encrypt(request, AdminCaller.current())));
+        addUnauditedRpc(
+                AdminGrpc.getCheckTokenMethod(),
+                RequiredAccess.superuser(),
+                new TokenCheckHandler(dependencies.authorizer().tokens())::check);
         // Needs no permission, because it describes only the caller.
         addUnauditedRpc(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.none(), settings::describeCaller);
 

@@ -105,7 +105,7 @@ final class AuditInterceptor implements ServerInterceptor {
                     return;
                 }
                 Runnable change = Context.current().wrap(super::onHalfClose);
-                String caller = operator.toProto().toString();
+                String caller = operator.origin().toString();
                 AuditedChange running = new AuditedChange(caller, text.get());
                 List<Long> reused =
                         deduplicator.onChangeStarted(caller, text.get().deduplicationKey(), timers.nanoTime());
@@ -157,7 +157,7 @@ final class AuditInterceptor implements ServerInterceptor {
             AdminCaller operator, MethodDescriptor<?, ?> method, AuditText text, int part) {
         return ChangeNote.newBuilder()
                 .setKind(AuditEventFormatter.kind(method))
-                .setBy(operator.toProto())
+                .setBy(operator.origin())
                 .setAction(text.action())
                 .setResource(text.resource())
                 .setDetails(text.details().get(part))

@@ -8,9 +8,11 @@ import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.SettingsTable;
+import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.Quota;
+import io.argosy.wire.access.TokenIssuers;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -83,6 +85,7 @@ public final class ClusterSettingsDiff {
         if (!before.getDelayLevels().equals(after.getDelayLevels())) {
             changes.add("delay levels " + (after.getDelayLevels().isEmpty() ? "default" : after.getDelayLevels()));
         }
+        compareIssuers(before.getTokenIssuersList(), after.getTokenIssuersList());
         Map<String, User> users = new LinkedHashMap<>();
         before.getUsersList().forEach(user -> users.put(user.getName(), user));
         for (User user : after.getUsersList()) {
@@ -118,6 +121,25 @@ public final class ClusterSettingsDiff {
         }
     }
 
+    private void compareIssuers(List<TokenIssuer> before, List<TokenIssuer> after) {
+        after.stream()
+                .filter(issuer -> !before.contains(issuer))
+                .forEach(issuer -> changes.add("issuer " + issuer.getUrl() + " with audience "
+                        + String.join(" or ", issuer.getAudiencesList())
+                        + (issuer.getCaCertificates().isEmpty() ? "" : " and its own CA")));
+        before.stream()
+                .map(TokenIssuer::getUrl)
+                .filter(url ->
+                        after.stream().noneMatch(issuer -> issuer.getUrl().equals(url)))
+                .forEach(url -> changes.add("remove issuer " + url));
+    }
+
+    private void listLoginRules(String action, User with, User without) {
+        with.getLoginRulesList().stream()
+                .filter(rule -> !without.getLoginRulesList().contains(rule))
+                .forEach(rule -> changes.add(action + " " + TokenIssuers.format(rule) + " of " + rule.getIssuer()));
+    }
+
     private void compare(Optional<User> before, User after) {
         String name = after.getName();
         if (before.isEmpty()) {
@@ -140,6 +162,8 @@ public final class ClusterSettingsDiff {
         if (from.getCertificatesSinceMillis() != after.getCertificatesSinceMillis()) {
             changes.add("certificates of user " + name + " since " + ofEpochMilli(after.getCertificatesSinceMillis()));
         }
+        listLoginRules("user " + name + " add login", after, from);
+        listLoginRules("user " + name + " remove login", from, after);
         for (Quota quota : Quota.values()) {
             long limit = quota.limitOf(after);
             if (quota.limitOf(from) != limit) {

@@ -42,6 +42,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .setEnforcesQueueQuotas(dependencies.state().features().isOn(Feature.QUEUE_QUOTAS))
                 .setEnforcesStorageLimits(dependencies.state().features().isOn(Feature.HISTORY_FILES))
                 .setAppliesDelayLevels(dependencies.state().features().isOn(Feature.DELAY_LEVELS))
+                .setAcceptsTokens(dependencies.state().features().isOn(Feature.TOKEN_LOGIN))
                 .setEnforcesReserves(dependencies.state().features().isOn(Feature.RESERVES));
         dependencies
                 .state()
@@ -93,6 +94,9 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         if (ClusterSettingsValidator.addsDelayLevels(current(), next) && call.rejectIfDisabled(Feature.DELAY_LEVELS)) {
             return;
         }
+        if (ClusterSettingsValidator.addsTokenIssuers(current(), next) && call.rejectIfDisabled(Feature.TOKEN_LOGIN)) {
+            return;
+        }
         // An older replica would ignore a permission whose name it rejects.
         Set<Grant> granted = Set.copyOf(current().getGrantsList());
         if (next.getGrantsList().stream()
@@ -138,8 +142,9 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
     void describeCaller(DescribeCallerRequest request, AdminCall<DescribeCallerResponse> call) {
         AdminCaller operator = AdminCaller.current();
         ClusterSettings settings = current();
-        call.respond(DescribeCallerResponse.newBuilder()
-                .setStatus(AdminResponses.OK)
+        DescribeCallerResponse.Builder response = DescribeCallerResponse.newBuilder();
+        operator.token().map(TokenCheckHandler::toProto).ifPresent(response::setToken);
+        call.respond(response.setStatus(AdminResponses.OK)
                 .setUser(operator.user())
                 .setSuperuser(operator.isSuperuser())
                 .setAccess(settings.getAccess())

@@ -19,6 +19,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -42,9 +43,8 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
         var handler = (ServerCallHandler<Q, A>)
                 service.getMethod(method.getFullMethodName()).getServerCallHandler();
         var caller = new AdminCaller(
-                by.getUser(),
-                "",
-                by.getAddress(),
+                by.toBuilder().clearPrincipal().build(),
+                Optional.empty(),
                 /* isSecureChannel= */ false,
                 /* isForwarded= */ false,
                 dependencies.authorizer().table());

@@ -214,7 +214,7 @@ final class MessageSearchCommands {
                 }
             }
         }
-        read.forEach(topic -> auditor.recordRead(operator.toProto(), topic));
+        read.forEach(topic -> auditor.recordRead(operator.origin(), topic));
     }
 
     /** Adds the history that the caller may see. The permissions on the message's original topic decide access. */
@@ -237,7 +237,7 @@ final class MessageSearchCommands {
         history.message()
                 .ifPresent(message -> response.setMessage(MessageRedactionPolicy.redacted(message, missing.isEmpty())));
         if (history.message().isPresent() && missing.isEmpty()) {
-            auditor.recordRead(operator.toProto(), redaction.topicNameIncludingDeleted(topicId));
+            auditor.recordRead(operator.origin(), redaction.topicNameIncludingDeleted(topicId));
         }
         history.events().stream()
                 .map(MessageHistory.Event::position)

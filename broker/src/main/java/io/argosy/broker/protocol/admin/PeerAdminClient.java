@@ -49,7 +49,7 @@ final class PeerAdminClient implements AutoCloseable {
     /** Acts for the operator. The future fails with {@link StatusRuntimeException} if the leader is unreachable. */
     <Q, A> CompletableFuture<A> forward(
             ReplicaId leader, AdminCaller operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        Metadata headers = AdminAuthInterceptors.originalCallerHeaders(operator.toProto());
+        Metadata headers = AdminAuthInterceptors.originalCallerHeaders(operator.origin());
         headers.merge(forwardedHeaders);
         return send(leader, method, request, headers, timeout);
     }

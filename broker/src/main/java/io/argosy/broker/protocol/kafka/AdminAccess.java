@@ -34,10 +34,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
     private static final int IDEMPOTENT_WRITE = 1 << 12;
 
     static PassedOnBy auditedCaller(KafkaCall<?> call) {
-        return PassedOnBy.newBuilder()
-                .setUser(userOf(call).isEmpty() ? AccessAuditor.ANONYMOUS : userOf(call))
-                .setAddress(call.context().address())
-                .build();
+        return AccessAuditor.callerOf(call.context().identity(), call.context().address());
     }
 
     private static String userOf(KafkaCall<?> call) {

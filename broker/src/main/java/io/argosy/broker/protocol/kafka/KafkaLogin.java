@@ -5,19 +5,20 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.BearerTokens;
 import java.security.MessageDigest;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Who the client of one connection is, and whether it is served. The user comes from SASL, or else from the client
  * certificate. Only {@link #complete} may be called outside the connection's thread.
  *
  * <pre>
- * Opened --SaslHandshake--&gt; Exchanging --valid proof--&gt; LoggedIn
+ * Opened --SaslHandshake--&gt; Exchanging --valid proof--&gt; LoggedIn --SaslHandshake, if it has a token--&gt; Exchanging
  *    '--any other request but ApiVersions, if the client needs no login--&gt; WithoutSasl
  * </pre>
  *
@@ -35,7 +36,8 @@ final class KafkaLogin {
     /** @param next evaluates the client's next token */
     record Exchanging(Function<ByteString, SaslStep> next, boolean rawTokens) implements State {}
 
-    private record LoggedIn(String user, Predicate<byte[]> isItsSecret) implements State {}
+    /** @param credentials checks the secret or token again */
+    private record LoggedIn(Supplier<AuthenticationResult> credentials) implements State {}
 
     private record WithoutSasl() implements State {}
 
@@ -47,6 +49,9 @@ final class KafkaLogin {
     // These fields are as of the last check.
     private AuthenticationResult identity = AuthenticationResult.NONE;
     private Optional<String> pendingReason = Optional.empty();
+
+    /** The user of a connection that has logged in with a token, or an empty string. */
+    private volatile String tokenUser = "";
 
     private long pendingSinceNanos;
     private int pendingRequests;
@@ -68,7 +73,9 @@ final class KafkaLogin {
         boolean wasPending = isPending();
         pendingReason = Optional.empty();
         if (now instanceof LoggedIn login) {
-            identity = authorizer.table().identifyBySecret(login.user(), login.isItsSecret());
+            pendingRequests = 0;
+            pendingBytes = 0;
+            identity = login.credentials().get();
             return identity.isAuthenticated()
                     ? Optional.empty()
                     : Optional.of("the login is no longer valid: " + identity.failureReason());
@@ -102,9 +109,10 @@ final class KafkaLogin {
             return Optional.of(reason);
         }
         pendingBytes += sizeBytes;
-        return ++pendingRequests > PENDING_REQUESTS_MAX || pendingBytes > PENDING_BYTES_MAX
-                ? Optional.of("a login must not exceed " + PENDING_REQUESTS_MAX + " requests and " + PENDING_BYTES_MAX
-                        + " bytes")
+        int bytesMax = PENDING_BYTES_MAX + (authorizer.tokens().hasIssuers() ? BearerTokens.TOKEN_CHARS_MAX : 0);
+        return ++pendingRequests > PENDING_REQUESTS_MAX || pendingBytes > bytesMax
+                ? Optional.of(
+                        "a login must not exceed " + PENDING_REQUESTS_MAX + " requests and " + bytesMax + " bytes")
                 : Optional.empty();
     }
 
@@ -125,6 +133,11 @@ final class KafkaLogin {
         return state instanceof Opened;
     }
 
+    /** Returns whether the client may log in again with a newer token (KIP-368). */
+    boolean mayRenew() {
+        return state instanceof LoggedIn && !tokenUser.isEmpty();
+    }
+
     boolean expectsRawToken() {
         return state instanceof Exchanging exchange && exchange.rawTokens();
     }
@@ -139,6 +152,17 @@ final class KafkaLogin {
     }
 
     void complete(String user, byte[] secret) {
-        state = new LoggedIn(user, current -> MessageDigest.isEqual(secret, current));
+        state = new LoggedIn(
+                () -> authorizer.table().identifyBySecret(user, current -> MessageDigest.isEqual(secret, current)));
+    }
+
+    /** Returns false if the connection belongs to another user, who owns its quotas, sessions and producer. */
+    boolean completeWithToken(String user, String authorization) {
+        if (!tokenUser.isEmpty() && !tokenUser.equals(user)) {
+            return false;
+        }
+        tokenUser = user;
+        state = new LoggedIn(() -> authorizer.tokens().identify(authorization, user));
+        return true;
     }
 }

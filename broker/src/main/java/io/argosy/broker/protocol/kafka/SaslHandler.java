@@ -15,11 +15,12 @@ import java.util.function.Function;
 
 /**
  * Handles SaslHandshake and SaslAuthenticate. A connection has one attempt to log in. A wrong secret fails in every access
- * mode, because a SCRAM client accepts only a server that proves the same secret. A session has no lifetime, because {@link
- * KafkaLogin} checks it continuously.
+ * mode, because a SCRAM client accepts only a server that proves the same secret. {@link KafkaLogin} checks a session
+ * continuously, so only a session with a token has a lifetime, within which the client logs in again (KIP-368).
  */
 final class SaslHandler {
     private static final String PLAIN = "PLAIN";
+    private static final String OAUTHBEARER = "OAUTHBEARER";
 
     /** Slows down guessing, and hides how long the check has taken. */
     private static final long FAILURE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -31,18 +32,21 @@ final class SaslHandler {
 
     SaslHandler() {
         mechanisms.put(PLAIN, SaslStep::ofPlain);
+        mechanisms.put(OAUTHBEARER, SaslStep::ofOAuthBearer);
         mechanisms.put("SCRAM-SHA-256", new ScramMechanism(256)::begin);
         mechanisms.put("SCRAM-SHA-512", new ScramMechanism(512)::begin);
     }
 
     void handshake(SaslHandshake.Request request, KafkaCall<SaslHandshake.Response> call) {
         KafkaLogin login = call.owner.login;
-        if (!login.mayBegin()) {
+        if (!login.mayBegin() && !(login.mayRenew() && request.mechanism().equals(OAUTHBEARER))) {
             call.respond(new SaslHandshake.Response(illegalState(call), List.of()));
             return;
         }
+        boolean hasIssuers = call.owner.protocol.users.authorizer().tokens().hasIssuers();
         List<String> offered = mechanisms.keySet().stream()
-                .filter(name -> !name.equals(PLAIN) || login.isSecureChannel())
+                .filter(name -> name.startsWith("SCRAM") || login.isSecureChannel())
+                .filter(name -> !name.equals(OAUTHBEARER) || hasIssuers)
                 .toList();
         KafkaError error = KafkaError.NONE;
         if (offered.contains(request.mechanism())) {
@@ -51,7 +55,9 @@ final class SaslHandler {
         } else {
             error = call.rejected(
                     KafkaError.UNSUPPORTED_SASL_MECHANISM,
-                    "use SCRAM-SHA-256, SCRAM-SHA-512, or PLAIN with TLS, instead of " + request.mechanism());
+                    request.mechanism().equals(OAUTHBEARER)
+                            ? "OAUTHBEARER needs TLS, and an issuer from 'argosy cluster oidc add'"
+                            : "use SCRAM-SHA-256, SCRAM-SHA-512, or PLAIN with TLS, instead of " + request.mechanism());
             call.owner.stopRequests();
         }
         call.respond(new SaslHandshake.Response(error, offered));
@@ -72,9 +78,11 @@ final class SaslHandler {
         SaslStep step = exchange.next().apply(request.authBytes());
         if (step instanceof SaslStep.Challenge challenge) {
             login.expectToken(challenge.next(), exchange.rawTokens());
-            attempt.send(challenge.token());
+            attempt.send(challenge.token(), 0);
         } else if (step instanceof SaslStep.Proof proof) {
             call.execute(() -> attempt.verify(proof));
+        } else if (step instanceof SaslStep.Bearer bearer) {
+            call.execute(() -> attempt.verify(bearer));
         } else {
             attempt.fail("", ((SaslStep.Invalid) step).reason());
         }
@@ -100,7 +108,7 @@ final class SaslHandler {
             if (identity.isAuthenticated()) {
                 auditor().failedLogins().onSuccess(host, user);
                 call.owner.login.complete(user, matching.get(0));
-                send(proof.lastToken().apply(matching.get(0)));
+                send(proof.lastToken().apply(matching.get(0)), 0);
             } else if (identity.isUnknownKey()) {
                 fail(user, auditor().failedLogins().onFailure(host, user).orElse(identity.failureReason()));
             } else {
@@ -108,11 +116,43 @@ final class SaslHandler {
             }
         }
 
-        void send(ByteString token) {
+        /** Waits for a new signing key, because clients treat a failed login as fatal. */
+        void verify(SaslStep.Bearer bearer) {
+            var unused = authorizer
+                    .tokens()
+                    .identifyWithNewKeys(bearer.authorization(), bearer.user())
+                    .thenAccept(identity -> finish(bearer, identity))
+                    .exceptionally(failure -> {
+                        call.fail(failure);
+                        return null;
+                    });
+        }
+
+        private void finish(SaslStep.Bearer bearer, AuthenticationResult identity) {
+            if (identity.isRetriable()) {
+                call.closeConnection(identity.failureReason());
+            } else if (!identity.isAuthenticated()) {
+                fail("", identity.failureReason());
+            } else if (!call.owner.login.completeWithToken(identity.user(), bearer.authorization())) {
+                // On a new connection the same token is valid.
+                call.closeConnection("the new token logs in as another user, '" + identity.user() + "'");
+            } else {
+                // A lifetime of 0 would mean that the session never ends.
+                send(
+                        ByteString.EMPTY,
+                        Math.max(
+                                1,
+                                authorizer
+                                        .tokens()
+                                        .remainingMillis(identity.token().orElseThrow())));
+            }
+        }
+
+        void send(ByteString token, long sessionLifetimeMillis) {
             if (rawTokens) {
                 call.respondWithoutHeader(token);
             } else {
-                call.respond(new SaslAuthenticate.Response(KafkaError.NONE, null, token, 0));
+                call.respond(new SaslAuthenticate.Response(KafkaError.NONE, null, token, sessionLifetimeMillis));
             }
         }
 

@@ -3,7 +3,10 @@ package io.argosy.broker.protocol.kafka;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
+import io.argosy.wire.access.BearerTokens;
 import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -20,6 +23,18 @@ sealed interface SaslStep {
      */
     record Proof(String user, Predicate<byte[]> matches, Function<byte[], ByteString> lastToken) implements SaslStep {}
 
+    /**
+     * The client presents a token of an identity provider.
+     *
+     * @param user the user that the client has chosen, or an empty string
+     */
+    record Bearer(String authorization, String user) implements SaslStep {
+        @Override
+        public String toString() {
+            return "Bearer[" + user + "]";
+        }
+    }
+
     /** @param reason never quotes the token, which can contain a secret */
     record Invalid(String reason) implements SaslStep {}
 
@@ -34,6 +49,20 @@ sealed interface SaslStep {
                 parts[0],
                 parts[1],
                 new Proof(parts[1], secret -> MessageDigest.isEqual(password, secret), secret -> ByteString.EMPTY));
+    }
+
+    /** Evaluates the only message of the mechanism OAUTHBEARER (RFC 7628, section 3.1). Unknown extensions are ignored. */
+    static SaslStep ofOAuthBearer(ByteString message) {
+        String[] parts = message.toString(ISO_8859_1).split("\1", -1);
+        Map<String, String> values = new HashMap<>();
+        for (String part : parts) {
+            int equals = part.indexOf('=');
+            values.put(part.substring(0, Math.max(0, equals)), part.substring(equals + 1));
+        }
+        String authorization = values.getOrDefault("auth", "");
+        return (parts[0].startsWith("n,") || parts[0].startsWith("y,")) && BearerTokens.isBearer(authorization)
+                ? new Bearer(authorization, values.getOrDefault("user", ""))
+                : new Invalid("the OAUTHBEARER message must have the form of RFC 7628, with a bearer token");
     }
 
     static SaslStep unlessImpersonating(String authorizationId, String user, SaslStep step) {

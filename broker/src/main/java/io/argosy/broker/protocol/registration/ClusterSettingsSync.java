@@ -13,20 +13,21 @@ import io.grpc.Status;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Copies newer cluster settings (users and permissions) from other broker groups. The leader polls those groups, and
- * proposes any newer settings to its own log. Most polls go to the broker group that owns the settings. In a new broker
+ * proposes any newer settings to its own log. Every poll goes to the broker group that owns the settings. In a new broker
  * group, every replica polls until it knows whether any settings exist.
  */
 public final class ClusterSettingsSync {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterSettingsSync.class);
 
-    /** One poll in this many goes to a non-owner of the settings, in rotation, to discover a change of owner. */
+    /** One poll in this many also goes to a non-owner of the settings, in rotation, to discover a change of owner. */
     private static final int POLL_NON_OWNER_GROUP_EVERY_N = 5;
 
     private final LeaderWiring leader;
@@ -34,7 +35,7 @@ public final class ClusterSettingsSync {
     private final BrokerGroupConnections connections;
     private final SettingsSyncStartupGate startupGate;
     private final InstantSource clock;
-    private final AtomicBoolean requestInFlight = new AtomicBoolean();
+    private final Set<String> groupsInFlight = ConcurrentHashMap.newKeySet();
     private int roundRobinIndex;
     private volatile String lastIssue = "";
 
@@ -50,16 +51,23 @@ public final class ClusterSettingsSync {
         this.clock = clock;
     }
 
-    /** Asks one other broker group for newer cluster settings. Call it about twice a second, from one thread. */
+    /** Asks other broker groups for newer cluster settings. Call it about twice a second, from one thread. */
     public void poll() {
         startupGate.poll();
         List<Target> others = connections.reachableOtherGroups();
-        if (others.isEmpty()
-                || !(shouldSync() || !startupGate.isOpen())
-                || !requestInFlight.compareAndSet(false, true)) {
+        if (others.isEmpty() || !(shouldSync() || !startupGate.isOpen())) {
             return;
         }
-        fetchSettings(nextGroupToPoll(others).address());
+        roundRobinIndex++;
+        Optional<Target> owner = settings.current()
+                .flatMap(own -> others.stream()
+                        .filter(other -> other.group().equals(own.version().ownerGroup()))
+                        .findFirst());
+        owner.ifPresent(this::fetchSettings);
+        if (owner.isEmpty() || roundRobinIndex % POLL_NON_OWNER_GROUP_EVERY_N == 0) {
+            int turn = startupGate.isOpen() ? roundRobinIndex / POLL_NON_OWNER_GROUP_EVERY_N : roundRobinIndex;
+            fetchSettings(others.get(Math.floorMod(turn, others.size())));
+        }
     }
 
     private boolean shouldSync() {
@@ -67,22 +75,12 @@ public final class ClusterSettingsSync {
                 && leader.state().features().isOn(Feature.CLUSTER_SETTINGS);
     }
 
-    private Target nextGroupToPoll(List<Target> others) {
-        roundRobinIndex++;
-        Target inTurn = others.get(Math.floorMod(
-                startupGate.isOpen() ? roundRobinIndex / POLL_NON_OWNER_GROUP_EVERY_N : roundRobinIndex,
-                others.size()));
-        return roundRobinIndex % POLL_NON_OWNER_GROUP_EVERY_N == 0
-                ? inTurn
-                : settings.current()
-                        .flatMap(own -> others.stream()
-                                .filter(other ->
-                                        other.group().equals(own.version().ownerGroup()))
-                                .findFirst())
-                        .orElse(inTurn);
-    }
-
-    private void fetchSettings(String address) {
+    /** An unresponsive broker group does not delay the polls of the others. */
+    private void fetchSettings(Target target) {
+        if (!groupsInFlight.add(target.group())) {
+            return;
+        }
+        String address = target.address();
         DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
         settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
         var unused = connections
@@ -96,7 +94,7 @@ public final class ClusterSettingsSync {
                     } else {
                         onResponse(address, response);
                     }
-                    requestInFlight.set(false);
+                    groupsInFlight.remove(target.group());
                 });
     }
 

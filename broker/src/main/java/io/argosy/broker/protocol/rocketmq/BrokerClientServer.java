@@ -221,6 +221,11 @@ public final class BrokerClientServer implements AutoCloseable {
                 .toList();
     }
 
+    /** Ends the long polls whose token is no longer valid. Call it about twice a second. */
+    public void endRevokedReceiveCalls() {
+        router.endRevokedReceiveCalls();
+    }
+
     public DrainForwardedProducers forwardedProducers() {
         return forwardedProducers;
     }

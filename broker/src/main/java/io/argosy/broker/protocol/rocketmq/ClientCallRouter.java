@@ -40,6 +40,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     /** By authenticated user, so that one user's backlog or quota does not cause rejections for another. */
     private final ConcurrentHashMap<String, SendBacklogLimiter> sendLimiters = new ConcurrentHashMap<>();
 
+    private volatile boolean hasServedTokens;
+
     ClientCallRouter(
             BrokerServices services,
             BrokerClientServer.Dependencies dependencies,
@@ -82,7 +84,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         // Normally a client is validated only on its first call on a connection. An anonymous client that is denied
         // access is validated on every call. It may share its connection with clients that have passed validation,
         // because a name server forwards the calls of all its clients over one connection.
-        if (identity.isRemoteAccessDenied() || !services.clients().touchIfConnected(client, connection)) {
+        if (identity.isBlocked() || !services.clients().touchIfConnected(client, connection)) {
             Optional<BrokerError> problem = services.authorizer()
                     .identityError(identity)
                     .or(() -> clientIdLimiter.checkLimits(
@@ -104,7 +106,27 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                             () -> call.reject(ErrorStatusMapper.toRocketMqCode(rejection.code()), rejection.text()));
             return;
         }
+        if (!hasServedTokens && identity.token().isPresent()) {
+            hasServedTokens = true;
+        }
         dispatcher(connection).accept(call, identity, method);
+    }
+
+    /** Ends the long polls whose token has expired or lost its login rule. The leader knows only their user. */
+    void endRevokedReceiveCalls() {
+        if (hasServedTokens) {
+            dispatchers
+                    .values()
+                    .forEach(dispatcher -> dispatcher.endReceiveCalls(this::isRevoked, "the token is no longer valid"));
+        }
+    }
+
+    private boolean isRevoked(IncomingCall call) {
+        return call.identity().token().isPresent()
+                && !services.authorizer()
+                        .identify(call.headers())
+                        .user()
+                        .equals(call.identity().user());
     }
 
     /** Watches for a consumer's shutdown to end its long polls early, as a closing consumer may wait for them. */
@@ -119,7 +141,12 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         if (call.method() == ClientRpcMethod.QUERY_ASSIGNMENT) {
             dispatcher(call.connection()).shutdownDetector().onAssignmentQuery(client);
         } else {
-            dispatcher(call.connection()).endReceiveCalls(client);
+            // A terminating client ignores further messages, but may wait for its calls.
+            dispatcher(call.connection())
+                    .endReceiveCalls(
+                            open -> ClientKey.of(open.identity(), open.headers().clientId())
+                                    .equals(client),
+                            "the client has terminated");
         }
     }
 

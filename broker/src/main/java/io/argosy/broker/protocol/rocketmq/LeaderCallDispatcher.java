@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -430,17 +431,15 @@ final class LeaderCallDispatcher {
                 : Optional.of(() -> left.forEach(attempt -> cancelAttempt(attempt, stream)));
     }
 
-    /** Ends the receive calls of a terminating client, which ignores further messages but may wait for its calls. */
-    void endReceiveCalls(String client) {
+    /** Ends the selected receive calls without messages. */
+    void endReceiveCalls(Predicate<IncomingCall> selected, String reason) {
         List<RoutedCall> open;
         synchronized (this) {
-            open = receiveCalls.stream()
-                    .filter(receive -> receive.context.uniqueClientKey().equals(client))
-                    .toList();
+            open = List.copyOf(receiveCalls);
         }
         for (RoutedCall receive : open) {
-            if (abandon(receive, false)) {
-                receive.call.reject(Code.MESSAGE_NOT_FOUND, "the client has terminated");
+            if (selected.test(receive.call) && abandon(receive, false)) {
+                receive.call.reject(Code.MESSAGE_NOT_FOUND, reason);
             }
         }
     }

@@ -34,6 +34,10 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
             return new ServerCall.Listener<>() {};
         }
         AuthenticationResult identity = authorizer.identify(headers);
+        if (identity.isRetriable()) {
+            call.close(Status.UNAVAILABLE.withDescription(identity.failureReason()), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
         ClientConnection connection = ClientConnection.of(call);
         if (authorizer.identityError(identity).isPresent()) {
             connection.limitUnauthenticatedStream();

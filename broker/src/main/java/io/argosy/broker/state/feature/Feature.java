@@ -239,7 +239,9 @@ public enum Feature {
     /** A broker group holds branches of the Kafka transactions that another one coordinates. */
     TRANSACTION_BRANCHES(22, "Kafka transactions across broker groups"),
     /** A topic stores the broker group of each Kafka partition. */
-    PARTITION_MAPS(22, "Kafka topics on several broker groups");
+    PARTITION_MAPS(22, "Kafka topics on several broker groups"),
+    /** The cluster settings hold token issuers and login rules, which older replicas would ignore. */
+    TOKEN_LOGIN(22, "login with OpenID Connect tokens");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
@@ -50,7 +51,7 @@ class ClientAuthorizerTest {
                 .encode();
         ClusterSettingsApplier settings = new ClusterSettingsApplier(new InMemoryStateStore());
         settings.applyInMemory(LogEntry.of(1, 1, EntryType.COMMAND, payload), payload, 1);
-        ClientAuthorizer authorizer = new ClientAuthorizer(CLUSTER, InstantSource.system(), () -> 0);
+        ClientAuthorizer authorizer = AccessSettings.authorizer(CLUSTER, InstantSource.system(), () -> 0);
         authorizer.watchSettings(settings);
         return authorizer;
     }

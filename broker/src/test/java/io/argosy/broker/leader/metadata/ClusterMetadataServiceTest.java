@@ -3,6 +3,7 @@ package io.argosy.broker.leader.metadata;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
@@ -78,7 +79,7 @@ final class ClusterMetadataServiceTest {
     private final FakeLeadership leadership = new FakeLeadership();
     private final ManualTimers timers = new ManualTimers();
     private final ClientAuthorizer authorizer =
-            new ClientAuthorizer(ClusterSecret.of("0123456789abcdef".getBytes(UTF_8)), replica.clock, () -> 0);
+            AccessSettings.authorizer(ClusterSecret.of("0123456789abcdef".getBytes(UTF_8)), replica.clock, () -> 0);
     private final Deque<CompletableFuture<Confirmation>> rounds = new ArrayDeque<>();
     private final CompletableFuture<Map<String, BrokerError>> creation = new CompletableFuture<>();
     private final List<String> topicsToCreate = new ArrayList<>();

@@ -2,8 +2,8 @@ package io.argosy.broker.protocol.admin;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.SingleNodeLeader;
-import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.cluster.ReplicaPlacements;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.CreationQuotas;
@@ -48,7 +48,7 @@ final class AdminDependencyStubs implements AutoCloseable {
     /** @param directory for files that the parts need */
     AdminDependencyStubs(Path directory) throws IOException {
         leader = new SingleNodeLeader(ALLOW_ALL, directory);
-        var authorizer = new ClientAuthorizer(SECRET, CLOCK, () -> 0);
+        var authorizer = AccessSettings.authorizer(SECRET, CLOCK, () -> 0);
         var quotas = new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0);
         var creationQuotas = new CreationQuotas(
                 authorizer, quotas, leader.state().topics(), leader.state().consumerGroups(), () -> 0);

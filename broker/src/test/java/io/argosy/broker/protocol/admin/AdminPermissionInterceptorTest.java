@@ -7,6 +7,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.RecallTimerRequest;
 import io.argosy.proto.v1.RecallTimerResponse;
 import io.argosy.proto.v1.User;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,7 +91,7 @@ class AdminPermissionInterceptorTest {
             }
         };
         ServerCall.Listener<RecallTimerRequest> command = new ServerCall.Listener<RecallTimerRequest>() {};
-        new AdminCaller(user, "", "", true, false, PERMISSIONS)
+        new AdminCaller(PassedOnBy.newBuilder().setUser(user).build(), Optional.empty(), true, false, PERMISSIONS)
                 .attachTo(Context.ROOT)
                 .run(() -> gate.interceptCall(call, new Metadata(), (next, headers) -> command)
                         .onMessage(RecallTimerRequest.newBuilder()

@@ -98,6 +98,7 @@ class AuditEventFormatterTest {
                         "Scrub",
                         // Encrypts, and keeps nothing.
                         "SealSecret",
+                        "CheckToken",
                         // Between servers.
                         "ReportStop",
                         "ProbeBackupStore",

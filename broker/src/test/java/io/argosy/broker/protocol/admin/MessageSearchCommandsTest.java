@@ -13,6 +13,7 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.wire.access.AccessTable;
 import io.grpc.Context;
@@ -33,7 +34,14 @@ class MessageSearchCommandsTest {
 
     /** With the cluster secret. */
     private static final AdminCaller OPERATOR = new AdminCaller(
-            "", "admin", "127.0.0.1:1", true, false, AccessTable.ofPermissions(ClusterSettings.getDefaultInstance()));
+            PassedOnBy.newBuilder()
+                    .setPrincipal("admin")
+                    .setAddress("127.0.0.1:1")
+                    .build(),
+            Optional.empty(),
+            true,
+            false,
+            AccessTable.ofPermissions(ClusterSettings.getDefaultInstance()));
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.SealSecretRequest;
 import io.argosy.proto.v1.SealSecretResponse;
 import io.argosy.proto.v1.User;
@@ -12,6 +13,7 @@ import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.auth.ClusterSecret;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
@@ -29,7 +31,15 @@ class UserSecretEncryptorTest {
 
     private static AdminCaller operator(boolean isPrivate) {
         var permissions = AccessTable.ofPermissions(ClusterSettings.getDefaultInstance());
-        return new AdminCaller("root", "", "10.0.0.1:5000", isPrivate, false, permissions);
+        return new AdminCaller(
+                PassedOnBy.newBuilder()
+                        .setUser("root")
+                        .setAddress("10.0.0.1:5000")
+                        .build(),
+                Optional.empty(),
+                isPrivate,
+                false,
+                permissions);
     }
 
     @Test

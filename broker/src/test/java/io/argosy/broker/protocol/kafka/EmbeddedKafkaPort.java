@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.kafka;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ClusterMetadataApi;
@@ -10,7 +11,6 @@ import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.broker.api.LocalPartitions;
 import io.argosy.broker.api.ReadReplicaApi;
 import io.argosy.broker.leader.LeaderWiring;
-import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.QuotaMeter;
@@ -76,7 +76,7 @@ public final class EmbeddedKafkaPort {
 
     static KafkaProtocol.Users noUsers() {
         return new KafkaProtocol.Users(
-                new ClientAuthorizer(ClusterSecret.of(new byte[32]), InstantSource.fixed(Instant.EPOCH), () -> 0),
+                AccessSettings.authorizer(ClusterSecret.of(new byte[32]), InstantSource.fixed(Instant.EPOCH), () -> 0),
                 new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
                 new ClientRegistry(
                         1,

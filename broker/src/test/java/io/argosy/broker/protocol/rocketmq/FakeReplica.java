@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.FakeLeadership;
@@ -74,7 +75,7 @@ final class FakeReplica {
             System::nanoTime,
             new LeaderMemoryBudget(16 << 20).accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
     final ClientLimits clientLimits = ClientLimits.of(64 << 20, 16 << 20, 1000);
-    final ClientAuthorizer authorizer = new ClientAuthorizer(SECRET, InstantSource.system(), () -> 0);
+    final ClientAuthorizer authorizer = AccessSettings.authorizer(SECRET, InstantSource.system(), () -> 0);
     final BrokerClientServer clientServer;
     private final FakeStore store;
     final FreezableTimers timers;

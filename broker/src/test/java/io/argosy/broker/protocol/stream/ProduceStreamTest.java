@@ -4,11 +4,11 @@ import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.SERVER_SIDE_PRODUCE
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.MessagingApi;
-import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.quota.QuotaMeter;
@@ -143,7 +143,7 @@ final class ProduceStreamTest {
                 leadership,
                 /* routes= */ null,
                 /* clients= */ null,
-                new ClientAuthorizer(secret, InstantSource.system(), () -> 0),
+                AccessSettings.authorizer(secret, InstantSource.system(), () -> 0),
                 () -> Namespaces.NONE,
                 new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
                 /* groupSettings= */ null,

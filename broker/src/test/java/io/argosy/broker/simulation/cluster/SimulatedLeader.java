@@ -1,8 +1,8 @@
 package io.argosy.broker.simulation.cluster;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.consume.ConsumeService;
@@ -109,7 +109,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 id -> this,
                 replica.topics,
                 replica.features,
-                new ClientAuthorizer(SECRET, loop, loop::nanoTime),
+                AccessSettings.authorizer(SECRET, loop, loop::nanoTime),
                 new TopicPinner(proposer, (number, note) -> {}, this, loop),
                 this));
         service = ConsumeService.start(

@@ -2,6 +2,7 @@ package io.argosy.server.listener;
 
 import static io.grpc.netty.shaded.io.netty.channel.ChannelOption.RECVBUF_ALLOCATOR;
 
+import io.argosy.wire.access.BearerTokens;
 import io.argosy.wire.grpc.NetworkBuffers;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.BindableService;
@@ -127,6 +128,7 @@ public final class ClientListenerFactory {
                 .intercept(new CertificateUserInterceptor())
                 .flowControlWindow(RequestFlowController.WINDOW_BYTES)
                 .maxInboundMessageSize(INBOUND_BYTES_MAX)
+                .maxInboundMetadataSize(BearerTokens.HEADERS_BYTES_MAX)
                 .permitKeepAliveTime(PERMITTED_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(PING_INTERVAL_SECONDS, TimeUnit.SECONDS)

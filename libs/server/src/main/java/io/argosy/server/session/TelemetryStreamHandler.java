@@ -12,6 +12,7 @@ import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
 import io.argosy.server.session.ClientSettingsNegotiator.Outcome;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.grpc.ProtobufFieldLimit;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientBehavior;
@@ -291,10 +292,15 @@ public final class TelemetryStreamHandler
             stream.reject(idProblem.get());
             return new ServerCall.Listener<>() {};
         }
+        AuthenticationResult identity = authorizer.identify(headers);
+        if (identity.isRetriable()) {
+            stream.close(Status.UNAVAILABLE.withDescription(identity.failureReason()));
+            return new ServerCall.Listener<>() {};
+        }
         if (authorizer.isUnauthenticated(headers)) {
             stream.connection.limitUnauthenticatedStream();
         } else {
-            String user = authorizer.identify(headers).user();
+            String user = identity.user();
             if (user.isEmpty()) {
                 stream.connection.enableStreamMessageReceiveTimeout();
             } else {

@@ -1,12 +1,15 @@
 package io.argosy.wire.access;
 
+import java.util.Optional;
+
 /**
  * The result of authenticating a client.
  *
  * @param user the user name, or empty if authentication failed
  * @param failureReason the human-readable reason why authentication failed
+ * @param token present if the client has logged in with a token
  */
-public record AuthenticationResult(String user, String failureReason) {
+public record AuthenticationResult(String user, String failureReason, Optional<TokenLogin> token) {
 
     public static final AuthenticationResult NONE = new AuthenticationResult("", "it sends no access key");
 
@@ -17,6 +20,33 @@ public record AuthenticationResult(String user, String failureReason) {
 
     /** Limits a user name in an error message. An unauthenticated client can send a name of any length. */
     private static final int NAME_CHARS_MAX = 127;
+
+    private static final String REJECTED_TOKEN_PREFIX = "the token was rejected: ";
+    private static final String UNCHECKED_TOKEN_PREFIX = "the token cannot be checked now: ";
+
+    public AuthenticationResult(String user, String failureReason) {
+        this(user, failureReason, Optional.empty());
+    }
+
+    public static AuthenticationResult rejectedToken(String reason) {
+        return invalid(REJECTED_TOKEN_PREFIX + reason);
+    }
+
+    /** Returns the result for a token that may be valid, so that the client should retry. */
+    public static AuthenticationResult uncheckedToken(String reason) {
+        return invalid(UNCHECKED_TOKEN_PREFIX + reason);
+    }
+
+    /** Returns whether the same credentials may be accepted later, or by another replica. */
+    public boolean isRetriable() {
+        return failureReason.startsWith(UNCHECKED_TOKEN_PREFIX);
+    }
+
+    /** Returns whether the client is rejected in every access mode. */
+    public boolean isBlocked() {
+        return !isAuthenticated()
+                && (isRemoteAccessDenied() || isRetriable() || failureReason.startsWith(REJECTED_TOKEN_PREFIX));
+    }
 
     /**
      * Turns this failed authentication into a denial of all access. It is used when clients from other machines must

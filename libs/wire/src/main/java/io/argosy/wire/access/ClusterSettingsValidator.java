@@ -77,7 +77,7 @@ public final class ClusterSettingsValidator {
         return settings.getSerializedSize() > SETTINGS_BYTES_MAX
                 ? Optional.of("users and permissions take " + settings.getSerializedSize() + " bytes, at most "
                         + SETTINGS_BYTES_MAX + " are allowed: one permission on topic:NAME* can replace many")
-                : Optional.empty();
+                : TokenIssuers.validationError(settings);
     }
 
     /**
@@ -104,6 +104,11 @@ public final class ClusterSettingsValidator {
     /** Returns whether the new settings add or change custom delay levels, which need feature level 22. */
     public static boolean addsDelayLevels(ClusterSettings before, ClusterSettings next) {
         return !next.getDelayLevels().isEmpty() && !next.getDelayLevels().equals(before.getDelayLevels());
+    }
+
+    /** Returns whether the new settings add or change a token issuer, which needs feature level 22. */
+    public static boolean addsTokenIssuers(ClusterSettings before, ClusterSettings next) {
+        return !before.getTokenIssuersList().containsAll(next.getTokenIssuersList());
     }
 
     /** Returns whether the new settings add or change the reserve of a namespace, which needs feature level 16. */

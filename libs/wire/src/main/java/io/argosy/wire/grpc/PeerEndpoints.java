@@ -1,5 +1,6 @@
 package io.argosy.wire.grpc;
 
+import io.argosy.wire.access.BearerTokens;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -47,6 +48,7 @@ public final class PeerEndpoints {
                 .directExecutor()
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(inboundBytesMax)
+                .maxInboundMetadataSize(BearerTokens.HEADERS_BYTES_MAX) // Followers forward their clients' tokens.
                 .permitKeepAliveTime(PERMITTED_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

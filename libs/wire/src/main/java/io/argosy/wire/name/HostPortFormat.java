@@ -1,11 +1,19 @@
 package io.argosy.wire.name;
 
 import java.net.InetSocketAddress;
+import java.util.regex.Pattern;
 
 /** Formats and parses {@code host:port} addresses. An IPv6 host is enclosed in brackets, as in {@code [::1]:8081}. */
 public final class HostPortFormat {
 
+    private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127(\\.\\d{1,3}){1,3}|::1|\\[::1]");
+
     private HostPortFormat() {}
+
+    /** Returns whether the host is "localhost" or a loopback address, without a DNS lookup. */
+    public static boolean isLoopback(String host) {
+        return LOOPBACK.matcher(host).matches();
+    }
 
     public static String format(String host, int port) {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

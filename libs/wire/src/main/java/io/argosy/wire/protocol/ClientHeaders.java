@@ -13,13 +13,14 @@ import java.util.Optional;
  * @param language JAVA, GO, CPP, DOTNET, PYTHON or RUST; the Node.js client sends HTTP
  * @param userAgent the user agent that gRPC sets
  * @param requestId the request ID, for logging
- * @param authorization the client's signature, or empty if it has no access key
+ * @param authorization the client's signature or token, or empty if it has neither
+ * @param tokenUser the user as whom a token is to log in, or empty if the client leaves that to the login rules
  * @param dateTime the date that the client signed
  * @param certificateUser the user named by the client's certificate, or empty if it presented none
  * @param certIssuedMillis the issue time of that certificate
  * @param arrivalMillis the time at which the call or stream reached this server; 0 on ports without client authentication
  * @param forwarded whether another server of the cluster forwarded the call
- * @param plaintext whether the client of a forwarded call connected without TLS
+ * @param plaintext whether the client of a forwarded call connected without TLS, or a token has traveled without TLS
  * @param fromRemoteHost whether the client, or a server that forwarded its call, is on another machine
  */
 public record ClientHeaders(
@@ -30,6 +31,7 @@ public record ClientHeaders(
         String userAgent,
         String requestId,
         String authorization,
+        String tokenUser,
         String dateTime,
         String certificateUser,
         long certIssuedMillis,
@@ -48,6 +50,11 @@ public record ClientHeaders(
     private static final Metadata.Key<String> USER_AGENT = headerKey("user-agent");
     private static final Metadata.Key<String> REQUEST_ID = headerKey("x-mq-request-id");
     public static final Metadata.Key<String> AUTHORIZATION = headerKey("authorization");
+    public static final Metadata.Key<String> TOKEN_USER = headerKey("x-argosy-user");
+
+    /** The header that a server adds to a call whose token has arrived without TLS. */
+    public static final Metadata.Key<String> EXPOSED_TOKEN = headerKey("x-argosy-exposed-token");
+
     public static final Metadata.Key<String> DATE_TIME = headerKey("x-mq-date-time");
     /**
      * The header with the user named in the client's TLS certificate. The server sets it when a call arrives, and
@@ -119,12 +126,14 @@ public record ClientHeaders(
                 stringHeader(metadata, metadata.containsKey(ORIGINAL_USER_AGENT) ? ORIGINAL_USER_AGENT : USER_AGENT),
                 stringHeader(metadata, REQUEST_ID),
                 stringHeader(metadata, AUTHORIZATION),
+                stringHeader(metadata, TOKEN_USER),
                 stringHeader(metadata, DATE_TIME),
                 stringHeader(metadata, CERTIFICATE_USER),
                 millisHeader(metadata, CERT_ISSUED_MILLIS),
                 millisHeader(metadata, ARRIVAL_MILLIS),
                 metadata.containsKey(FORWARDED),
-                stringHeader(metadata, FORWARDED).equals(FORWARDED_WITHOUT_TLS_VALUE),
+                stringHeader(metadata, FORWARDED).equals(FORWARDED_WITHOUT_TLS_VALUE)
+                        || metadata.containsKey(EXPOSED_TOKEN),
                 Boolean.parseBoolean(stringHeader(metadata, REMOTE)));
     }
 
@@ -144,13 +153,16 @@ public record ClientHeaders(
             metadata.put(AUTHORIZATION, authorization);
             metadata.put(DATE_TIME, dateTime);
         }
+        if (!tokenUser.isEmpty()) {
+            metadata.put(TOKEN_USER, tokenUser);
+        }
         if (!certificateUser.isEmpty()) {
             metadata.put(CERTIFICATE_USER, certificateUser);
             metadata.put(CERT_ISSUED_MILLIS, certIssuedMillis);
         }
         // Forward the client's user agent in a separate header, because gRPC overwrites the standard user-agent header.
         metadata.put(ORIGINAL_USER_AGENT, userAgent);
-        metadata.put(FORWARDED, encrypted ? "true" : FORWARDED_WITHOUT_TLS_VALUE);
+        metadata.put(FORWARDED, encrypted && !plaintext ? "true" : FORWARDED_WITHOUT_TLS_VALUE);
         metadata.put(REMOTE, Boolean.toString(fromRemoteHost));
         return metadata;
     }
@@ -170,6 +182,12 @@ public record ClientHeaders(
 
     public KnownClient client() {
         return KnownClient.of(language, clientVersion, userAgent);
+    }
+
+    /** Omits the credentials, so that they cannot appear in logs. */
+    @Override
+    public String toString() {
+        return "ClientHeaders[" + clientId + "]";
     }
 
     private static String stringHeader(Metadata metadata, Metadata.Key<String> key) {

@@ -1,0 +1,64 @@
+package io.argosy.broker.leader.access.token;
+
+import com.nimbusds.jwt.JWTClaimsSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a token's claims as login rules and the audit log need them. */
+final class TokenClaims {
+
+    private static final int PRINTED_CHARS_MAX = 500;
+
+    private TokenClaims() {}
+
+    /** One value of a claim. The name of a nested claim has the form {@code realm_access.roles}. */
+    record Claim(String name, String value) {}
+
+    /** Returns each value that a login rule can match. An array gives one value per element. */
+    static Set<Claim> matchable(JWTClaimsSet claims) {
+        Set<Claim> found = new LinkedHashSet<>();
+        claims.getClaims().forEach((name, value) -> {
+            if (name.equals("scope") && value instanceof String scopes) {
+                collect(name, List.of(scopes.split(" ", -1)), found);
+            } else if (!name.equals("email") || isEmailTrusted(claims)) {
+                collect(name, value, found);
+            }
+        });
+        return found;
+    }
+
+    private static void collect(String name, @Nullable Object value, Set<Claim> found) {
+        if (value instanceof Map<?, ?> members) {
+            members.forEach((member, inner) -> collect(name + '.' + member, inner, found));
+        } else if (value instanceof List<?> elements) {
+            elements.forEach(element -> collect(name, element, found));
+        } else if (value instanceof String || value instanceof Boolean || value instanceof Long) {
+            found.add(new Claim(name, value.toString()));
+        }
+    }
+
+    /** Many providers let people enter any address, and mark it as unverified. */
+    private static boolean isEmailTrusted(JWTClaimsSet claims) {
+        return !String.valueOf(claims.getClaim("email_verified")).equals("false");
+    }
+
+    /** Returns the most readable name of the token's holder. The token must have a subject. */
+    static String person(JWTClaimsSet claims) {
+        return Stream.of("email", "preferred_username", "upn", "sub")
+                .filter(name -> !name.equals("email") || isEmailTrusted(claims))
+                .map(claims::getClaim)
+                .filter(value -> value instanceof String text && !text.isBlank())
+                .map(value -> printable(value.toString()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Makes foreign text safe for a log line or a terminal. */
+    static String printable(String text) {
+        return text.substring(0, Math.min(text.length(), PRINTED_CHARS_MAX)).replaceAll("[\\p{Cc}\\p{Cf}]", "?");
+    }
+}
