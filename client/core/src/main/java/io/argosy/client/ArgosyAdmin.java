@@ -11,7 +11,7 @@ import java.util.Set;
 /**
  * Manages topics, consumer groups and dead-letter messages. Instances are immutable, and are closed with their client.
  *
- * <p>The client must authenticate as a user, with {@link ArgosyClient.Builder#accessKey} or a certificate, even while
+ * <p>The client must authenticate as a user, with {@link ArgosyClient.Builder#accessKey}, a token or a certificate, even while
  * access control is off. Lists contain only the resources that the user may describe. Every other method needs the
  * same permissions as the equivalent {@code argosy} command. Names must include their namespace, such as
  * {@code shop%orders}, regardless of the client's namespace.

@@ -9,8 +9,10 @@ import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.HostName;
 import io.argosy.client.internal.HostPort;
 import io.argosy.client.internal.RequestHeaderSigner;
+import io.argosy.client.internal.TokenRefresher;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.send.Partitioner;
+import io.argosy.wire.access.BearerTokens;
 import io.argosy.wire.access.UserSecretFile;
 import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -36,6 +39,7 @@ import java.util.random.RandomGenerator;
 public final class ArgosyClient implements AutoCloseable {
 
     private final ClientSettings settings;
+    private final Optional<TokenRefresher> tokens;
     private final ClusterLink link;
     private final String clientIdPrefix;
     private final java.util.concurrent.atomic.AtomicInteger clientIdSequence =
@@ -45,13 +49,15 @@ public final class ArgosyClient implements AutoCloseable {
     private final Set<AutoCloseable> openResources = ConcurrentHashMap.newKeySet();
     private final MetricsObservers observers = new MetricsObservers();
 
-    private ArgosyClient(ClientSettings settings, ClientEnvironment environment) {
+    private ArgosyClient(ClientSettings settings, Optional<TokenRefresher> tokens, ClientEnvironment environment) {
+        this.tokens = tokens;
         this.settings = settings;
         this.random = environment.random();
         this.firstQueueSeed = random.nextInt(1 << 16);
         this.clientIdPrefix = HostName.LOCAL + "@" + ProcessHandle.current().pid() + "@"
                 + Long.toString(random.nextLong() >>> 1, 36) + "@";
         this.link = new ClusterLink(settings, newSigner(), environment);
+        tokens.ifPresent(refresher -> link.schedulePeriodic(TokenRefresher.INTERVAL, refresher::refresh));
     }
 
     /** Returns a builder for a client. */
@@ -76,6 +82,15 @@ public final class ArgosyClient implements AutoCloseable {
             String reason = e instanceof NoSuchFileException ? "there is no such file" : e.toString();
             throw new IllegalArgumentException("cannot read the user's secret in " + file + ": " + reason, e);
         }
+    }
+
+    /**
+     * Reads a token for {@link Builder#token} from a file in the format of {@code argosy --token-file}.
+     *
+     * @throws IllegalArgumentException if the file cannot be read or holds no token
+     */
+    public static String readToken(Path file) {
+        return BearerTokens.read(file);
     }
 
     /** Returns a builder for a producer that uses this client's connections. */
@@ -156,6 +171,7 @@ public final class ArgosyClient implements AutoCloseable {
             closeQuietly(closeable);
         }
         link.close();
+        tokens.ifPresent(TokenRefresher::close);
     }
 
     private static void closeQuietly(AutoCloseable closeable) {
@@ -253,6 +269,8 @@ public final class ArgosyClient implements AutoCloseable {
         private List<HostPort> endpoints = List.of();
         private String namespace = "";
         private Optional<AccessKey> accessKey = Optional.empty();
+        private Optional<Supplier<String>> token = Optional.empty();
+        private String tokenUser = "";
         private boolean tls;
         private Optional<Path> trustedCertificates = Optional.empty();
         private boolean trustAnyCertificate;
@@ -297,6 +315,33 @@ public final class ArgosyClient implements AutoCloseable {
                     ? Optional.of(
                             new AccessKey(ArgumentChecks.requireHeaderValue(accessKeyId, "the access key"), secretKey))
                     : Optional.empty();
+            return this;
+        }
+
+        /**
+         * Logs in with the access tokens of an OpenID Connect provider, instead of an access key. This needs TLS.
+         *
+         * @param source returns the current token, and a new one before that expires. {@link #build} calls it once, and
+         *     a background thread then calls it every five seconds, so it should cache its token. It may block. If it
+         *     throws later, the client keeps the previous token.
+         */
+        public Builder token(Supplier<String> source) {
+            token = Optional.of(source);
+            return this;
+        }
+
+        /**
+         * Like {@link #token}, with a file that another program keeps current, such as the projected token of a
+         * Kubernetes service account. An empty path sets no token.
+         */
+        public Builder tokenFile(Path file) {
+            token = file.toString().isBlank() ? Optional.empty() : Optional.of(() -> readToken(file));
+            return this;
+        }
+
+        /** Chooses the user as whom the token logs in. This is needed only if the login rules of several users match. */
+        public Builder tokenUser(String user) {
+            tokenUser = ArgumentChecks.requireHeaderValue(user.strip(), "the token's user");
             return this;
         }
 
@@ -379,24 +424,34 @@ public final class ArgosyClient implements AutoCloseable {
         /**
          * Creates the client without waiting for a connection.
          *
-         * @throws IllegalStateException if no endpoint was set
-         * @throws IllegalArgumentException if a certificate or the private key cannot be read
+         * @throws IllegalStateException if no endpoint was set, or the credentials contradict each other
+         * @throws IllegalArgumentException if a certificate, the private key or the token cannot be read, or if the
+         *     token would be sent to another machine without TLS
          */
         public ArgosyClient build() {
             if (endpoints.isEmpty()) {
                 throw new IllegalStateException("no endpoints: give the address of a name server or broker");
             }
+            if (token.isPresent() ? accessKey.isPresent() : !tokenUser.isEmpty()) {
+                throw new IllegalStateException(
+                        token.isPresent()
+                                ? "give either an access key or a token, not both"
+                                : "tokenUser needs a token");
+            }
+            Optional<TokenRefresher> tokens = token.map(TokenRefresher::new);
             ClientSettings settings = new ClientSettings(
                     endpoints,
                     namespace,
                     accessKey,
+                    tokens.map(current -> new ClientSettings.Token(current, tokenUser)),
                     tls,
                     trustedCertificates,
                     trustAnyCertificate,
                     certificate,
                     requestTimeout,
                     clock);
-            return new ArgosyClient(settings, environment.orElseGet(() -> ClientEnvironment.createDefault(settings)));
+            return new ArgosyClient(
+                    settings, tokens, environment.orElseGet(() -> ClientEnvironment.createDefault(settings)));
         }
     }
 }

@@ -4,6 +4,7 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyMetrics;
 import io.argosy.client.Producer;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -33,11 +34,27 @@ public final class ArgosyAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    ArgosyConnectionDetails argosyConnectionDetails(ArgosyProperties properties) {
-        return new FromProperties(properties);
+    ArgosyConnectionDetails argosyConnectionDetails(
+            ArgosyProperties properties, ObjectProvider<ArgosyTokenSupplier> tokens) {
+        return new FromProperties(properties, Optional.ofNullable(tokens.getIfAvailable()));
     }
 
-    private record FromProperties(ArgosyProperties properties) implements ArgosyConnectionDetails {
+    private record FromProperties(ArgosyProperties properties, Optional<ArgosyTokenSupplier> tokenBean)
+            implements ArgosyConnectionDetails {
+
+        @Override
+        public Optional<ArgosyTokenSupplier> token() {
+            Path file = properties.token().file();
+            if (file != null && tokenBean.isPresent()) {
+                throw new IllegalArgumentException(
+                        "argosy.token.file is set, and there is an ArgosyTokenSupplier bean: use only one");
+            }
+            if (file == null && tokenBean.isEmpty() && properties.token().user() != null) {
+                throw new IllegalArgumentException(
+                        "argosy.token.user requires argosy.token.file or an ArgosyTokenSupplier bean");
+            }
+            return file == null ? tokenBean : Optional.of(() -> ArgosyClient.readToken(file));
+        }
 
         @Override
         public String endpoints() {
@@ -66,6 +83,9 @@ public final class ArgosyAutoConfiguration {
                 .requestTimeout(properties.requestTimeout())
                 .tls(tls.enabled());
         details.user().ifPresent(user -> client.accessKey(user.name(), user.secret()));
+        details.token()
+                .ifPresent(token -> client.token(token)
+                        .tokenUser(Objects.requireNonNullElse(properties.token().user(), "")));
         Optional.ofNullable(properties.namespace()).ifPresent(client::namespace);
         Optional.ofNullable(tls.ca()).ifPresent(client::trustedCertificates);
         if (tls.insecure()) {

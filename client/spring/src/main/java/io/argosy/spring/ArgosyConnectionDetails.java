@@ -5,7 +5,7 @@ import org.springframework.boot.autoconfigure.service.connection.ConnectionDetai
 
 /**
  * The cluster's endpoints and the application's credentials. A bean of this type overrides {@code argosy.endpoints},
- * {@code argosy.user} and the user's secret.
+ * {@code argosy.user}, the user's secret and the token.
  */
 @FunctionalInterface
 public interface ArgosyConnectionDetails extends ConnectionDetails {
@@ -15,6 +15,11 @@ public interface ArgosyConnectionDetails extends ConnectionDetails {
 
     /** Returns the user who signs requests, or empty if requests are not signed. */
     default Optional<User> user() {
+        return Optional.empty();
+    }
+
+    /** Returns the source of the tokens with which the application logs in, if it uses them instead of a secret. */
+    default Optional<ArgosyTokenSupplier> token() {
         return Optional.empty();
     }
 

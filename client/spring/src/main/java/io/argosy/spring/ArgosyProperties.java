@@ -30,8 +30,34 @@ public record ArgosyProperties(
         @DefaultValue("3s") Duration requestTimeout,
         @DefaultValue Tls tls,
         @DefaultValue Producer producer,
-        @DefaultValue Listener listener) {
+        @DefaultValue Listener listener,
+        @DefaultValue Token token) {
 
+    /** Creates the properties of an application without a token. */
+    public ArgosyProperties(
+            List<String> endpoints,
+            @Nullable String namespace,
+            @Nullable String user,
+            @Nullable String userSecret,
+            @Nullable Path userSecretFile,
+            Duration requestTimeout,
+            Tls tls,
+            Producer producer,
+            Listener listener) {
+        this(
+                endpoints,
+                namespace,
+                user,
+                userSecret,
+                userSecretFile,
+                requestTimeout,
+                tls,
+                producer,
+                listener,
+                new Token(null, null));
+    }
+
+    @ConstructorBinding
     public ArgosyProperties {
         endpoints = List.copyOf(endpoints);
         if (namespace != null && namespace.contains("${")) {
@@ -42,7 +68,7 @@ public record ArgosyProperties(
         if (user == null ? userSecret != null : userSecret == null && userSecretFile == null) {
             throw new IllegalArgumentException(
                     "argosy.user requires argosy.user-secret or argosy.user-secret-file: set both a user and"
-                            + " its secret, or neither");
+                            + " its secret, or neither. With a token, set argosy.token.user instead");
         }
     }
 
@@ -51,6 +77,14 @@ public record ArgosyProperties(
     public String toString() {
         return "ArgosyProperties[endpoints=" + endpoints + ", namespace=" + namespace + ", user=" + user + "]";
     }
+
+    /**
+     * The properties of a login with the tokens of an OpenID Connect provider.
+     *
+     * @param file File with the current token, which another program keeps up to date.
+     * @param user User as whom the token logs in, if the login rules of several users match it.
+     */
+    public record Token(@Nullable Path file, @Nullable String user) {}
 
     /**
      * The TLS properties. Setting any of them enables TLS.

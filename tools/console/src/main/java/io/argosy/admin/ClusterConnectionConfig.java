@@ -102,7 +102,11 @@ public record ClusterConnectionConfig(
                     .namespace(namespace)
                     .tls(tls.enabled)
                     .requestTimeout(attemptTimeout());
-            user.get().ifPresent(credential -> builder.accessKey(credential.user(), credential.secret()));
+            user.get()
+                    .ifPresent(own -> own.token()
+                            .ifPresentOrElse(
+                                    token -> builder.token(token).tokenUser(own.user()),
+                                    () -> builder.accessKey(own.user(), own.secret())));
             if (tls.insecure) {
                 builder.tlsInsecure();
             }
@@ -125,16 +129,24 @@ public record ClusterConnectionConfig(
     /** Returns the settings for admin requests as a user, which go to the client ports instead of the admin ports. */
     ClientSettings clientSettings() {
         CommandFailure.throwUsageErrorIf(tls.validationError);
-        return new ClientSettings(
-                HostPort.parseList(endpoints),
-                "",
-                user.get().map(own -> new ClientSettings.AccessKey(own.user(), own.secret())),
-                tls.enabled,
-                tls.caFile,
-                tls.insecure,
-                tls.certificate,
-                attemptTimeout(),
-                InstantSource.system());
+        Optional<UserCredential> credential = user.get();
+        try {
+            return new ClientSettings(
+                    HostPort.parseList(endpoints),
+                    "",
+                    credential
+                            .filter(own -> own.token().isEmpty())
+                            .map(own -> new ClientSettings.AccessKey(own.user(), own.secret())),
+                    credential.flatMap(own -> own.token().map(token -> new ClientSettings.Token(token, own.user()))),
+                    tls.enabled,
+                    tls.caFile,
+                    tls.insecure,
+                    tls.certificate,
+                    attemptTimeout(),
+                    InstantSource.system());
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
     }
 
     private Duration attemptTimeout() {

@@ -225,9 +225,13 @@ public final class BrokerSessions implements AutoCloseable {
             this.brokerGroup = brokerGroup;
         }
 
-        /** Opens the Telemetry stream and sends the client's settings, unless the stream is already open. */
+        /** Opens the Telemetry stream and sends the client's settings, unless it is open with the newest token. */
         void open() {
             synchronized (this) {
+                if (call != null && call.call.hasOutdatedToken()) {
+                    call.call.cancel(io.grpc.Status.CANCELLED.withDescription("the client has a new token"));
+                    call = null;
+                }
                 if (call != null || ended || link.isClosed()) {
                     return;
                 }

@@ -103,7 +103,7 @@ final class ErrorExplanations {
         return switch (code) {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";
             case 40403 -> "check the name of the consumer group";
-            case 40100 -> "check access key and secret key";
+            case 40100 -> serverMessage.contains(" token") ? "" : "check access key and secret key";
             // This code has many other causes, such as a quota or a paused consumer group, which the server explains.
             case 40300 ->
                 serverMessage.isEmpty()

@@ -124,6 +124,8 @@ public final class FetchStreamClient implements AutoCloseable {
             } else if (shouldSwitchToLeader(stream)) {
                 // A follower may lack a backlog in its page cache (ADR 39), so the switch does not wait for the timer.
                 abandonStream(stream, false, 0);
+            } else if (stream.call.hasOutdatedToken()) {
+                reopenWithNewToken(stream);
             } else {
                 stream.send(fetch);
             }
@@ -169,6 +171,12 @@ public final class FetchStreamClient implements AutoCloseable {
         }
         reopenAtNanos = link.nanoTime() + waitNanos;
         openStreamIfDue();
+    }
+
+    private void reopenWithNewToken(Stream outdated) {
+        outdated.call.cancel(Status.CANCELLED.withDescription("the client has a new token"));
+        stream = new Stream(outdated.server);
+        pendingFetches.values().forEach(stream::send);
     }
 
     private void failPendingFetches(CallFailure failure) {
@@ -223,6 +231,8 @@ public final class FetchStreamClient implements AutoCloseable {
             abandonStream(stream, true, 0);
         } else if (shouldSwitchToLeader(stream)) {
             abandonStream(stream, false, 0);
+        } else if (stream.call.hasOutdatedToken()) {
+            reopenWithNewToken(stream);
         }
         return CHECK_INTERVAL_NANOS;
     }

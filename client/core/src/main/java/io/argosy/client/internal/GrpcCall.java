@@ -71,6 +71,9 @@ final class GrpcCall<Q, R> {
     private final Spec<Q, R> spec;
     private final Listener<R> listener;
 
+    /** The call has this token or a newer one. */
+    private final String token;
+
     /** Serializes the operations on the gRPC call, and thereby guards {@code state} and {@code call}. */
     private final SynchronizationContext callSyncContext =
             new SynchronizationContext((thread, failure) -> onGrpcException(failure));
@@ -89,6 +92,12 @@ final class GrpcCall<Q, R> {
         this.link = link;
         this.spec = spec;
         this.listener = listener;
+        this.token = spec.signer.currentToken();
+    }
+
+    /** Returns whether a stream must be replaced, because brokers accept it only until its token expires. */
+    boolean hasOutdatedToken() {
+        return !token.equals(spec.signer.currentToken());
     }
 
     /**

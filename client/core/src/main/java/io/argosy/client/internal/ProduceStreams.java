@@ -50,6 +50,7 @@ public final class ProduceStreams implements AutoCloseable {
     // monitor.
     private final Set<PendingBatch> pendingBatches = new LinkedHashSet<>();
     private final Map<HostPort, Stream> streams = new HashMap<>();
+    private final Set<Stream> replacedStreams = new HashSet<>();
     private boolean closed;
 
     /** The number of streams that have timed out since a server last stored a batch within the request timeout. */
@@ -206,6 +207,14 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     private void sendTo(HostPort server, List<PendingBatch> together) {
+        Stream open = streams.get(server);
+        if (open != null && open.call.hasOutdatedToken()) {
+            // The server responds to the batches in flight, and then ends the stream. Each queue has only one batch in
+            // flight, so the new stream cannot overtake it.
+            streams.remove(server);
+            replacedStreams.add(open);
+            open.call.halfClose();
+        }
         streams.computeIfAbsent(server, Stream::new).sendBatch(together);
     }
 
@@ -267,11 +276,8 @@ public final class ProduceStreams implements AutoCloseable {
                 nextNanos = Math.min(nextNanos, delivery.retryAtNanos - now);
             }
         }
-        for (Stream stream : streams.values()) {
-            if (stream.isUnresponsive(now, timeoutNanos)) {
-                stream.call.cancel(Status.DEADLINE_EXCEEDED.withDescription("no response in time"));
-            }
-        }
+        streams.values().forEach(stream -> stream.cancelIfUnresponsive(now, timeoutNanos));
+        replacedStreams.forEach(stream -> stream.cancelIfUnresponsive(now, timeoutNanos));
         due.forEach(delivery -> dispatch(List.of(delivery)));
         return pendingBatches.isEmpty() ? RecurringCheck.NEVER : nextNanos;
     }
@@ -330,6 +336,7 @@ public final class ProduceStreams implements AutoCloseable {
 
     private synchronized void onStreamClosed(Stream stream, Status status) {
         streams.remove(stream.server, stream);
+        replacedStreams.remove(stream);
         stream.stopUnresponsivenessWatch();
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
             timeouts++;
@@ -358,8 +365,8 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     /**
-     * The bidirectional Produce gRPC stream to one server. It stays in the {@link #streams} map until it ends. Its
-     * fields are guarded by the enclosing object's monitor.
+     * The bidirectional Produce gRPC stream to one server. It stays in the {@link #streams} map until it ends, or until
+     * a stream with a newer token replaces it. Its fields are guarded by the enclosing object's monitor.
      */
     private final class Stream implements GrpcCall.Listener<ProduceResponse> {
         private final HostPort server;
@@ -425,11 +432,13 @@ public final class ProduceStreams implements AutoCloseable {
         }
 
         /**
-         * Returns whether the server has sent nothing for {@code timeoutNanos} while a response was expected. The age of
+         * Cancels the stream if the server has sent nothing for {@code timeoutNanos} while a response was expected. The age of
          * a batch does not matter, because resending it would only add to the load of a slow server.
          */
-        boolean isUnresponsive(long now, long timeoutNanos) {
-            return watchedCall.isPresent() && now - awaitingResponseSinceNanos >= timeoutNanos;
+        void cancelIfUnresponsive(long now, long timeoutNanos) {
+            if (watchedCall.isPresent() && now - awaitingResponseSinceNanos >= timeoutNanos) {
+                call.cancel(Status.DEADLINE_EXCEEDED.withDescription("no response in time"));
+            }
         }
 
         /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */

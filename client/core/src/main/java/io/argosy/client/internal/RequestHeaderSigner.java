@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.argosy.client.internal.ClientSettings.AccessKey;
+import io.argosy.client.internal.ClientSettings.Token;
+import io.argosy.wire.access.BearerTokens;
 import io.argosy.wire.auth.Hmac;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.route.GroupUuidInterceptor;
@@ -18,7 +20,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Creates the request headers of one producer or consumer: its client ID, and a signature if it has an access key.
+ * Creates the request headers of one producer or consumer: its client ID, and its token or signature.
  * Thread-safe.
  */
 public final class RequestHeaderSigner {
@@ -51,6 +53,7 @@ public final class RequestHeaderSigner {
     private final String language;
     private final String namespace;
     private final Optional<AccessKey> accessKey;
+    private final Optional<Token> token;
     private final InstantSource clock;
     private final Consumer<Metadata> extraHeaders;
     private volatile CachedSignature cachedSignature = new CachedSignature("", "", Long.MIN_VALUE / 2);
@@ -64,6 +67,7 @@ public final class RequestHeaderSigner {
         this.language = language;
         this.namespace = settings.namespace();
         this.accessKey = settings.accessKey();
+        this.token = settings.token();
         this.clock = settings.clock();
         this.extraHeaders = headers -> {};
     }
@@ -73,6 +77,7 @@ public final class RequestHeaderSigner {
         this.language = base.language;
         this.namespace = base.namespace;
         this.accessKey = base.accessKey;
+        this.token = base.token;
         this.clock = base.clock;
         this.cachedSignature = base.cachedSignature;
         this.extraHeaders = extraHeaders;
@@ -104,6 +109,11 @@ public final class RequestHeaderSigner {
         return namespace;
     }
 
+    /** Returns the token of the next call, or an empty string. */
+    String currentToken() {
+        return token.isPresent() ? token.get().current().get() : "";
+    }
+
     /** Returns new headers for one call. They cannot be shared, because gRPC modifies them. */
     Metadata headers() {
         Metadata headers = new Metadata();
@@ -115,6 +125,14 @@ public final class RequestHeaderSigner {
             headers.put(ClientHeaders.NAMESPACE, namespace);
         }
         accessKey.ifPresent(key -> sign(headers, key));
+        token.ifPresent(login -> {
+            headers.put(
+                    ClientHeaders.AUTHORIZATION,
+                    BearerTokens.toAuthorization(login.current().get()));
+            if (!login.user().isEmpty()) {
+                headers.put(ClientHeaders.TOKEN_USER, login.user());
+            }
+        });
         extraHeaders.accept(headers);
         return headers;
     }

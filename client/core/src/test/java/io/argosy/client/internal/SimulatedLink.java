@@ -31,6 +31,7 @@ final class SimulatedLink {
                 List.of(server()),
                 "",
                 Optional.empty(),
+                Optional.empty(),
                 false,
                 Optional.empty(),
                 false,

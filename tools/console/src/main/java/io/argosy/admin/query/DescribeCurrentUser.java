@@ -7,6 +7,8 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.TokenHolder;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -33,10 +35,20 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
 
         @Override
         public ObjectNode json() {
-            return JsonDocuments.newObject()
+            ObjectNode json = JsonDocuments.newObject()
                     .put("user", caller.getUser())
                     .put("superuser", caller.getSuperuser())
                     .put("access", AccessControlMode.of(caller.getAccess()).label());
+            if (caller.hasToken()) {
+                TokenHolder token = caller.getToken();
+                json.put("person", token.getPerson())
+                        .put("subject", token.getSubject())
+                        .put(
+                                "tokenExpires",
+                                Instant.ofEpochMilli(token.getExpiresMillis()).toString());
+                token.getUsersList().forEach(json.putArray("tokenUsers")::add);
+            }
+            return json;
         }
     }
 
