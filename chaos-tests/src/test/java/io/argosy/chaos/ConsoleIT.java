@@ -591,7 +591,8 @@ class ConsoleIT {
     void kafkaTransactionIsShownAsTextAndItsAbortNamesItsBeginIndex() throws Exception {
         openPageWithStubbedResponse("transactions", """
                 list: { items: [{ protocol: 'kafka', state: 'open', transactionalId: '-<img src=x>', brokerGroup: 'g1',
-                  beginIndex: 7, ageMillis: 700000, timeoutMillis: 900000, topics: ['orders'], moreTopics: false }] }
+                  coordinator: 'g2', beginIndex: 7, ageMillis: 700000, timeoutMillis: 900000, topics: ['orders'],
+                  moreTopics: false }] }
                 """);
 
         assertThat(browser.text("main"))
@@ -599,7 +600,7 @@ class ConsoleIT {
                 .doesNotContain("undefined", "false");
         browser.click("main .row-actions button");
         assertThat(browser.text("dialog code"))
-                .isEqualTo("argosy txn abort --yes --broker-group g1 --begin-index 7 -- '-<img src=x>'");
+                .isEqualTo("argosy txn abort --yes --broker-group g2 --begin-index 7 -- '-<img src=x>'");
         browser.evaluate("document.querySelector('dialog').close()");
     }
 
