@@ -196,6 +196,18 @@ class ConsoleIT {
         assertThat(browser.errors()).isEmpty();
     }
 
+    @Test
+    @LongRun
+    void orderedTopicIsLabelledInTheListAndOnItsPage() throws Exception {
+        cluster.runCli("topic", "create", "payments", "--queues", "1", "--ordered");
+
+        openPage("topics?find=payments");
+        browser.await("document.querySelector('main').textContent.includes('payments')");
+        assertThat(browser.text("main tbody tr")).contains("Ordered");
+        assertThat(openPage("topics/payments")).contains("a key keeps its queue");
+        cluster.runCli("topic", "delete", "payments", "--yes");
+    }
+
     private static void openDialog(String label) throws Exception {
         String button = "[...document.querySelectorAll('main button')].find(b => b.textContent === '" + label + "')";
         browser.await("!!" + button);

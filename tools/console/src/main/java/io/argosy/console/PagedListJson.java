@@ -104,6 +104,7 @@ final class PagedListJson {
                 .put("name", topic.name())
                 .put("queues", topic.queues())
                 .put("type", topic.firstBrokerGroupRow().type())
+                .put("ordered", topic.firstBrokerGroupRow().topic().settings().getOrdered())
                 .put(
                         "cleanupPolicy",
                         CompactionOption.CLEANUP_POLICY.format(

@@ -94,8 +94,8 @@ function listing(at, query, all, label) {
 
 // ---------------------------------------------------------------- topics
 
-/** Returns the label of a topic type, and its explanation. */
-const ordering = type => ({ ordered: [L('Ordered', '严格顺序'), L('a key keeps its queue', '键始终对应同一队列')], fifo: [L('FIFO', '有序'), L('per message group', '按消息组')], priority: [L('Priority', '优先级'), L('each queue is a level', '每个队列是一个优先级')] })[type] ?? [noValue(), L('queues are independent', '队列互相独立')];
+/** Returns the label of a topic's ordering, and its explanation. */
+const ordering = t => ({ ordered: [L('Ordered', '严格顺序'), L('a key keeps its queue', '键始终对应同一队列')], fifo: [L('FIFO', '有序'), L('per message group', '按消息组')], priority: [L('Priority', '优先级'), L('each queue is a level', '每个队列是一个优先级')] })[t.ordered && t.type === 'normal' ? 'ordered' : t.type] ?? [noValue(), L('queues are independent', '队列互相独立')];
 
 const ttlField = (value = '') => ({ key: 'ttl', label: L('Time to live, such as 30s (optional)', '存活时间，例如 30s（可选）'), value });
 const retentionValue = millis => (millis < 0 ? 'forever' : exactDuration(millis));
@@ -162,7 +162,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), (isCompacted(t) ? '≤ ' : '') + n(t.messages), ...spaceCells(t), topicRetentionText(t), ordering(t.type)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), (isCompacted(t) ? '≤ ' : '') + n(t.messages), ...spaceCells(t), topicRetentionText(t), ordering(t)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
     logSection(a.logs),
   ];
@@ -199,7 +199,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       isCompacted(t) ? [L('Offsets', '位点数'), n(all), L('including messages removed by compaction', '包括已被压实删除的消息')] : [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), topicRetentionText(t), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
       isCompacted(t) && [L('Cleanup policy', '清理策略'), t.cleanupPolicy, t.cleanupPolicyFrom ? L('from ', '生效时间：') + clock(Date.parse(t.cleanupPolicyFrom)) : L('not compacted yet: ', '尚未压实：') + size(t.dirtyBytes)],
       sizeLimit && [L('Size limit', '大小上限'), sizeLimit, L('for each queue', '每个队列')],
-      [L('Ordering', '顺序'), ...ordering(t.ordered && t.type === 'normal' ? 'ordered' : t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
+      [L('Ordering', '顺序'), ...ordering(t)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
       t.maxMessageBytes && [L('Maximum message size', '单条消息上限'), exactSize(t.maxMessageBytes)],
       t.pinned && [L('Pinned to', '固定于'), t.brokerGroup, L('for Kafka clients', '供 Kafka 客户端使用')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
