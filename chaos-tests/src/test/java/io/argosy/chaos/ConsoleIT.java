@@ -208,6 +208,15 @@ class ConsoleIT {
         cluster.runCli("topic", "delete", "payments", "--yes");
     }
 
+    @Test
+    @LongRun
+    void sizesHaveTheBinaryUnitsOfTheCli() throws Exception {
+        assertThat(openPageWithStubbedResponse("topics/t", """
+                readers: [], topic: { type: 'normal', cleanupPolicy: 'compact', brokerGroup: 'g1', dirtyBytes: 412 }
+                """)).contains("not compacted yet: 412 B");
+        assertThat(openPage("cluster")).containsPattern("\\d [KMGT]iB").doesNotContainPattern("\\d [kMG]B");
+    }
+
     private static void openDialog(String label) throws Exception {
         String button = "[...document.querySelectorAll('main button')].find(b => b.textContent === '" + label + "')";
         browser.await("!!" + button);

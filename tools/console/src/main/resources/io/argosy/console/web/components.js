@@ -125,7 +125,6 @@ export function size(value) {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10)), scaled = value / 1024 ** power;
   return `${scaled.toFixed(power > 0 && scaled < 10 ? 1 : 0)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
-export const gigabytes = bytes => `${n(bytes / 1e9)} GB`;
 
 // ---------------------------------------------------------------- times, displayed and entered in the browser's time zone
 

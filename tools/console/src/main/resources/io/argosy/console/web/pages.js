@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { bar, byHour, histogram, lagChart, sparklines } from './charts.js';
-import { L, b, big, breakable, clock, command, duration, exactDuration, gigabytes, h, n, name, noValue, now, one, option, positional, quoted, rate, say, shape, state, table } from './components.js';
+import { L, b, big, breakable, clock, command, duration, exactDuration, h, n, name, noValue, now, one, option, positional, quoted, rate, say, shape, size, state, table } from './components.js';
 import { bodyExcerpt, keysOf } from './content.js';
 import { actionButton } from './dialog.js';
 import { figures, heldBackSection, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
@@ -499,8 +499,6 @@ const roles = { PRE_CANDIDATE: candidate, CANDIDATE: candidate, LEADER: () => st
 const role = (g, r) => (r.role === 'FOLLOWER' && !g.leaderId ? state('late', L('waiting for a leader', '等待主节点')) : roles[r.role]?.() ?? state('none', L('unknown', '未知')));
 
 const disks = { OK: () => L('OK', '正常'), FULL: () => state('wrong', L('full', '已满')), SLOW: () => state('wrong', L('unresponsive', '无响应')) };
-
-const size = bytes => (bytes === undefined ? '–' : bytes < 1e6 ? `${n(Math.ceil(bytes / 1e3))} kB` : bytes < 1e9 ? `${n(bytes / 1e6)} MB` : gigabytes(bytes));
 
 export function issueEntry(t) {
   const [what, next, quotation] = issueTexts(t);
