@@ -61,6 +61,7 @@ public final class ArgosyDriver implements Driver {
             "secretFile",
             "user",
             "userSecretFile",
+            "tokenFile",
             "tls",
             "tlsInsecure",
             "tlsAuthority",
@@ -114,6 +115,8 @@ public final class ArgosyDriver implements Driver {
         String user = setup.option("user", "");
         Optional<Path> secretFile = fileOption(setup, "userSecretFile");
         if (user.isEmpty() || secretFile.isEmpty()) {
+            fileOption(setup, "tokenFile")
+                    .ifPresent(file -> builder.tokenFile(file).tokenUser(user));
             return builder;
         }
         try {

@@ -82,6 +82,13 @@ public final class BenchmarkOptions {
     private @Nullable String userSecretFile;
 
     @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description =
+                    "File that contains an access token, instead of a user's secret (default: $ARGOSY_TOKEN_FILE)")
+    private @Nullable String tokenFile;
+
+    @Option(
             names = "--pids",
             paramLabel = "DIR",
             description = "Directory that contains a NAME.pid file for each local server. The benchmark measures the"
@@ -282,6 +289,7 @@ public final class BenchmarkOptions {
             optionValue(secretFile, "secret-file").ifPresent(file -> all.put("secretFile", file));
             optionValue(user, "user").ifPresent(name -> all.put("user", name));
             optionValue(userSecretFile, "user-secret-file").ifPresent(file -> all.put("userSecretFile", file));
+            optionValue(tokenFile, "token-file").ifPresent(file -> all.put("tokenFile", file));
             all.put("tls", Boolean.toString(tls.isEnabled()));
             all.put("tlsInsecure", Boolean.toString(tls.isInsecure()));
             tls.caFile().ifPresent(file -> all.put("tlsAuthority", file.toString()));

@@ -12,6 +12,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -56,6 +58,29 @@ final class EnvironmentTest {
                 .run(context -> assertThat(
                                 context.getBean(ArgosyConnectionDetails.class).user())
                         .contains(new ArgosyConnectionDetails.User("shop", "hidden")));
+    }
+
+    @Test
+    void tokenComesFromAFileOrFromABean(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("token"), "first\n");
+        var withFile = withEnvironment(Map.of("ARGOSY_TOKEN_FILE", file.toString(), "ARGOSY_TOKEN_USER", "shop"));
+        AtomicInteger calls = new AtomicInteger();
+        ArgosyTokenSupplier bean = () -> "token-" + calls.incrementAndGet();
+
+        withFile.run(context -> {
+            Files.writeString(file, "second");
+            assertThat(context.getBean(ArgosyConnectionDetails.class).token().map(Supplier::get))
+                    .contains("second");
+        });
+        withEnvironment(Map.of())
+                .withBean(ArgosyTokenSupplier.class, () -> bean)
+                .run(context -> assertThat(calls).hasPositiveValue());
+        withFile.withBean(ArgosyTokenSupplier.class, () -> bean)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("use only one"));
+        withFile.withPropertyValues("argosy.user=shop", "argosy.user-secret=s")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("not both"));
+        withEnvironment(Map.of("ARGOSY_TOKEN_USER", "shop"))
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("requires argosy.token.file"));
     }
 
     @Test

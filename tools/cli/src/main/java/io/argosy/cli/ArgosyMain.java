@@ -37,6 +37,7 @@ import io.argosy.cli.topics.TopicCommand;
 import io.argosy.cli.users.AclCommand;
 import io.argosy.cli.users.AuditCommand;
 import io.argosy.cli.users.ClientCommand;
+import io.argosy.cli.users.LoginCommand;
 import io.argosy.cli.users.NamespaceCommand;
 import io.argosy.cli.users.UserCommand;
 import java.nio.charset.Charset;
@@ -108,6 +109,8 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             ClusterCommand.class,
             BrokerGroupCommand.class,
             BackupCommand.class,
+            LoginCommand.class,
+            LoginCommand.Logout.class,
             UserCommand.class,
             AclCommand.class,
             GenerateCertsCommand.class,

@@ -46,7 +46,7 @@ final class CommandHelp {
         static Section of(OptionSpec option) {
             return switch (option.longestName()) {
                 case "--endpoints", "--profile", "--timeout" -> CONNECTION;
-                case "--secret-file", "--user", "--user-secret-file" -> LOGIN;
+                case "--secret-file", "--user", "--user-secret-file", "--token-file" -> LOGIN;
                 case "--output", "--help", "--version" -> GENERAL;
                 default -> option.longestName().startsWith("--tls") ? TLS : COMMAND;
             };

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.ParallelRequests;
+import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.output.StandardOutput;
 import io.argosy.embedded.DevCluster;
@@ -30,6 +31,15 @@ public record Run(int exitCode, String out, String err) {
 
     public static Run of(String... args) {
         return runWithOutputTo(new StringWriter(), new StringWriter(), args);
+    }
+
+    /** Runs a command with the given environment variables and profiles. */
+    public static Run in(CliEnvironment environment, String... args) {
+        var out = new StringWriter();
+        var err = new StringWriter();
+        CommandLine line = ArgosyMain.commandLineFor(splitArgs(args), environment);
+        int code = execute(line, new PrintWriter(out, true), new PrintWriter(err, true), args);
+        return new Run(code, out.toString(), err.toString());
     }
 
     public static Run onTerminal(DevCluster cluster, String... args) {
@@ -91,8 +101,11 @@ public record Run(int exitCode, String out, String err) {
 
     /** Returns the exit code. A command without {@code --timeout} gets {@link TestClusters#TIMEOUT}. */
     public static int execute(PrintWriter out, PrintWriter err, String... args) {
-        return commandLineFor(splitArgs(args))
-                .setOut(out)
+        return execute(commandLineFor(splitArgs(args)), out, err, args);
+    }
+
+    private static int execute(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
+        return line.setOut(out)
                 .setErr(err)
                 .setExecutionStrategy(parsed -> {
                     parsed.asCommandLineList()

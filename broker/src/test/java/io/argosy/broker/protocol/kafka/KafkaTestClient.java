@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestUtils;
@@ -73,6 +74,16 @@ public final class KafkaTestClient implements AutoCloseable {
             throw new AssertionError(response.errorMessage());
         }
         return this;
+    }
+
+    /** Logs in, or logs in again, with the mechanism OAUTHBEARER. Each extension has the form KEY=VALUE. */
+    public SaslAuthenticateResponseData presentToken(String token, String... extensions) {
+        SaslHandshakeResponseData handshake = call(new SaslHandshakeRequestData().setMechanism("OAUTHBEARER"), 1);
+        if (handshake.errorCode() != 0) {
+            return new SaslAuthenticateResponseData().setErrorCode(handshake.errorCode());
+        }
+        String message = "n,,\1auth=Bearer " + token + "\1" + String.join("\1", extensions) + "\1";
+        return call(new SaslAuthenticateRequestData().setAuthBytes(message.getBytes(StandardCharsets.UTF_8)), 2);
     }
 
     @SuppressWarnings("TypeParameterUnusedInFormals") // Kafka's classes do not link a request to its response.

@@ -11,6 +11,7 @@ import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.output.TerminalTable;
 import io.argosy.cli.secrets.GenerateSecretCommand;
 import io.argosy.cli.users.AccessControlCommands;
+import io.argosy.cli.users.OidcCommand;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Option;
             ClusterCommand.Status.class,
             AccessControlCommands.SetAccessMode.class,
             AccessControlCommands.SetHomeBrokerGroup.class,
+            OidcCommand.class,
             DelayLevelsCommand.class,
             GenerateSecretCommand.class,
             AccessControlCommands.Rekey.class

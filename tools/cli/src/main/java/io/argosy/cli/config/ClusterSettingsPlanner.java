@@ -1,6 +1,8 @@
 package io.argosy.cli.config;
 
 import static io.argosy.cli.config.ConfigSchema.CLUSTER;
+import static io.argosy.cli.config.ConfigSchema.ISSUERS;
+import static io.argosy.cli.config.ConfigSchema.LOGIN_SETTING;
 import static io.argosy.cli.config.ConfigSchema.NAMESPACES;
 import static io.argosy.cli.config.ConfigSchema.SECRET_SOURCE;
 import static io.argosy.cli.config.ConfigSchema.USERS;
@@ -21,9 +23,11 @@ import io.argosy.cli.users.AccessControlCommands;
 import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.cli.users.NamespaceCommand;
 import io.argosy.cli.users.NamespaceLimitChecker;
+import io.argosy.cli.users.OidcCommand;
 import io.argosy.cli.users.UserCommand;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.ClusterSettingsValidator;
 import io.argosy.wire.access.UserSecretCipher;
@@ -39,7 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Plans the changes to the access mode, the namespaces and the users. All three are stored in the cluster-wide
+ * Plans the changes to the access mode, the namespaces, the token issuers and the users. All are stored in the cluster-wide
  * settings, so their changes form one atomic step.
  */
 final class ClusterSettingsPlanner {
@@ -53,6 +57,7 @@ final class ClusterSettingsPlanner {
     private final List<Change> changes = new ArrayList<>();
     private final List<String> usersToDisable = new ArrayList<>();
     private final List<String> namespacesToDelete = new ArrayList<>();
+    private final List<String> issuersToDelete = new ArrayList<>();
 
     /** The secrets to store, by user name. */
     private final Map<String, byte[]> secretsByUser = new HashMap<>();
@@ -74,6 +79,7 @@ final class ClusterSettingsPlanner {
                 .forEach(desired -> plan.planChange(CLUSTER, desired, true, current, desired.changedValues(current))
                         .ifPresent(changes::add));
         planNamespaces(current);
+        planIssuers(current);
         planUsers(current);
         if (changes.isEmpty()) {
             return;
@@ -112,6 +118,23 @@ final class ClusterSettingsPlanner {
                 oldSettings.getNamespacesList(),
                 name -> plan.findClientUsing(client -> client.getNamespace().equals(name))));
         namespacesToDelete.forEach(name -> changes.add(Change.deletion(NAMESPACES, name)));
+    }
+
+    private void planIssuers(ClusterSettings.Builder current) {
+        List<String> urls = OidcCommand.urlsOf(current);
+        plan.desired().resources(ISSUERS).forEach((url, desired) -> {
+            TokenIssuer.Builder issuer = issuerIn(current, url);
+            plan.planChange(ISSUERS, desired, urls.contains(url), issuer, desired.changedValues(issuer))
+                    .ifPresent(changes::add);
+        });
+        issuersToDelete.addAll(plan.namesToPrune(ISSUERS, urls, url -> Optional.empty()));
+        issuersToDelete.forEach(url -> changes.add(Change.deletion(ISSUERS, url)));
+    }
+
+    /** Adds the issuer if the settings lack it. */
+    private static TokenIssuer.Builder issuerIn(ClusterSettings.Builder settings, String url) {
+        int index = OidcCommand.urlsOf(settings).indexOf(url);
+        return index < 0 ? settings.addTokenIssuersBuilder().setUrl(url) : settings.getTokenIssuersBuilder(index);
     }
 
     private void planUsers(ClusterSettings.Builder current) {
@@ -155,7 +178,7 @@ final class ClusterSettingsPlanner {
         String name = desired.name();
         var from = desired.get(SECRET_SOURCE);
         if (from.isEmpty()) {
-            if (!exists) {
+            if (!exists && desired.get(LOGIN_SETTING).isEmpty()) {
                 connection.printNote("note: the new user " + name
                         + " has no secret; generate one with 'argosy user secret " + name + "'");
             }
@@ -260,6 +283,14 @@ final class ClusterSettingsPlanner {
             }
             applyChangedValues(desired, new NamespaceEntry(settings, name));
         });
+
+        List<TokenIssuer> issuers = settings.getTokenIssuersList().stream()
+                .filter(issuer -> !issuersToDelete.contains(issuer.getUrl()))
+                .toList();
+        settings.clearTokenIssuers().addAllTokenIssuers(issuers);
+        plan.desired()
+                .resources(ISSUERS)
+                .forEach((url, desired) -> applyChangedValues(desired, issuerIn(settings, url)));
 
         Map<String, User.Builder> users = usersByName(settings);
         plan.desired().resources(USERS).forEach((name, desired) -> {

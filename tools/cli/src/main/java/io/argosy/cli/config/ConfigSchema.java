@@ -6,6 +6,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TimestampTypes;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.config.ClusterState.TopicState;
+import io.argosy.cli.users.LoginRules;
 import io.argosy.cli.users.NamespaceCommand;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -14,6 +15,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.IfExpired;
+import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.User;
@@ -23,6 +25,7 @@ import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.ClusterSettingsValidator;
 import io.argosy.wire.access.Quota;
+import io.argosy.wire.access.TokenIssuers;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.DelayLevels;
@@ -76,6 +79,24 @@ final class ConfigSchema {
                             ValueType.PERMISSIONS,
                             settings -> permissions(settings, AccessTable.WILDCARD_USER),
                             (settings, desired) -> setPermissions(settings, AccessTable.WILDCARD_USER, desired))));
+
+    static final Section<TokenIssuer.Builder, TokenIssuer.Builder> ISSUERS = new Section<>(
+            "issuers",
+            "issuer",
+            TokenIssuers::urlProblem,
+            List.of(
+                    Setting.requiringFeature(
+                            Feature.TOKEN_LOGIN,
+                            Setting.of(
+                                    "audience",
+                                    ValueType.NAMES,
+                                    issuer -> List.copyOf(issuer.getAudiencesList()),
+                                    (issuer, names) -> issuer.clearAudiences().addAllAudiences(names))),
+                    Setting.of(
+                            "ca-certificates",
+                            ValueType.CERTIFICATES,
+                            TokenIssuer.Builder::getCaCertificates,
+                            TokenIssuer.Builder::setCaCertificates)));
 
     static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES = new Section<>(
             "namespaces",
@@ -306,6 +327,14 @@ final class ConfigSchema {
             entry -> entry.user.getDisabled(),
             (entry, value) -> entry.user.setDisabled(value));
 
+    static final Setting<UserEntry, UserEntry, List<String>> LOGIN_SETTING = Setting.of(
+            "login",
+            ValueType.LOGIN_RULES,
+            entry -> LoginRules.of(entry.user),
+            (entry, rules) -> entry.user
+                    .clearLoginRules()
+                    .addAllLoginRules(rules.stream().map(LoginRules::parse).toList()));
+
     static final Section<UserEntry, UserEntry> USERS = new Section<>(
             "users",
             "user",
@@ -313,6 +342,7 @@ final class ConfigSchema {
             Stream.<Stream<Setting<UserEntry, UserEntry, ?>>>of(
                             Stream.of(
                                     SECRET_SOURCE,
+                                    LOGIN_SETTING,
                                     Setting.of(
                                             "superuser",
                                             ValueType.BOOLEAN,
@@ -340,7 +370,7 @@ final class ConfigSchema {
                     .toList());
 
     /** All sections of a configuration file, in the order in which {@code argosy export} writes them. */
-    static final List<Section<?, ?>> SECTIONS = List.of(CLUSTER, NAMESPACES, TOPICS, GROUPS, USERS);
+    static final List<Section<?, ?>> SECTIONS = List.of(CLUSTER, NAMESPACES, TOPICS, GROUPS, ISSUERS, USERS);
 
     static final List<String> SECTION_KEYS = SECTIONS.stream().map(Section::key).toList();
 
@@ -358,7 +388,8 @@ final class ConfigSchema {
 
     /** Returns whether any of the sections is stored in the cluster-wide settings, which only a superuser can read. */
     static boolean needsClusterSettings(List<String> keys) {
-        return Stream.of(CLUSTER.key(), NAMESPACES.key(), USERS.key()).anyMatch(keys::contains);
+        return Stream.of(CLUSTER.key(), NAMESPACES.key(), ISSUERS.key(), USERS.key())
+                .anyMatch(keys::contains);
     }
 
     private static Setting<UserEntry, UserEntry, ?> quotaSetting(Quota quota) {

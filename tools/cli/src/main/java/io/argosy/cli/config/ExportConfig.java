@@ -15,6 +15,7 @@ import io.argosy.cli.config.ConfigSchema.NamespaceEntry;
 import io.argosy.cli.config.ConfigSchema.UserEntry;
 import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
@@ -100,6 +101,15 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         settings.getUsersBuilderList().stream()
                 .sorted(Comparator.comparing(User.Builder::getName))
                 .forEach(user -> users.set(user.getName(), ConfigSchema.USERS.export(new UserEntry(settings, user))));
+        ObjectNode issuers = all.putObject(ConfigSchema.ISSUERS.key());
+        settings.getTokenIssuersBuilderList().stream()
+                .sorted(Comparator.comparing(TokenIssuer.Builder::getUrl))
+                .forEach(issuer -> issuers.set(issuer.getUrl(), ConfigSchema.ISSUERS.export(issuer)));
+        // The export of a cluster without an issuer stays readable for older CLIs.
+        if (issuers.isEmpty()) {
+            all.remove(ConfigSchema.ISSUERS.key());
+            users.forEach(user -> ((ObjectNode) user).remove(ConfigSchema.LOGIN_SETTING.name()));
+        }
     }
 
     private static void addTopics(ClusterState cluster, ObjectNode topics) {

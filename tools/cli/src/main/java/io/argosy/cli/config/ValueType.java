@@ -10,10 +10,14 @@ import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.SizeLimits;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.basics.ReserveConverter;
+import io.argosy.cli.connection.CaCertificates;
+import io.argosy.cli.users.LoginRules;
+import io.argosy.proto.v1.LoginRule;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.protocol.DelayLevels;
 import java.math.BigInteger;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -98,6 +102,29 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                     .sorted()
                     .toList(),
             JsonDocuments.MAPPER::valueToTree);
+
+    /** A sorted set of login rules. Each names its issuer, so that a change of the issuers cannot change its meaning. */
+    static final ValueType<List<String>> LOGIN_RULES = new ValueType<>(
+            true,
+            items -> items.stream()
+                    .map(ValueType::normalizeLoginRule)
+                    .distinct()
+                    .sorted()
+                    .toList(),
+            JsonDocuments.MAPPER::valueToTree);
+
+    /** PEM certificates. The word "none" is stored as an empty text. */
+    static final ValueType<String> CERTIFICATES = scalar(
+            text -> text.equalsIgnoreCase("none") ? "" : CaCertificates.extract(Path.of("the value"), text),
+            pem -> TextNode.valueOf(pem.isEmpty() ? "none" : pem));
+
+    private static String normalizeLoginRule(String text) {
+        LoginRule rule = LoginRules.parse(text);
+        if (rule.getIssuer().isEmpty()) {
+            throw invalidValueError(text, "'" + text + " from ISSUER', with the issuer's URL");
+        }
+        return LoginRules.format(rule);
+    }
 
     private static <V> ValueType<V> scalar(Function<String, V> parser, Function<V, JsonNode> formatter) {
         return new ValueType<>(false, items -> parser.apply(items.get(0)), formatter);

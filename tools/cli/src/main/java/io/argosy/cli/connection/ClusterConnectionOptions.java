@@ -9,11 +9,14 @@ import io.argosy.admin.FileErrorText;
 import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.UserCredential;
 import io.argosy.admin.format.Durations;
+import io.argosy.admin.oidc.OidcClient;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.QueryResult;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import io.argosy.benchmarks.TlsOptions;
 import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.output.OutputOptions;
+import io.argosy.wire.access.BearerTokens;
 import io.argosy.wire.access.UserSecretFile;
 import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
@@ -74,6 +77,14 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     private @Nullable Path userSecretFile;
 
     @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "File that contains an access token of an identity provider, instead of a user's secret"
+                    + " (default: $ARGOSY_TOKEN_FILE)")
+    @SuppressWarnings("UnusedVariable") // The method option reads it through picocli.
+    private @Nullable Path tokenFile;
+
+    @Option(
             names = "--profile",
             paramLabel = "NAME",
             description = "Profile to read connection options from. With this option, the ARGOSY_* connection"
@@ -105,7 +116,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     private CommandFailure missingCredentialsFailure() {
         String required = "requires the cluster secret or a user. For the cluster secret, pass --secret-file or set"
                 + " ARGOSY_SECRET_FILE; use the file named by the servers' 'secretFile' setting. For a user,"
-                + " pass --user and --user-secret-file. A --profile can supply either";
+                + " pass --user and --user-secret-file, or --token-file. A --profile can supply either";
         if (defaults().hasClusterAddress()) {
             return CommandFailure.usage("this command " + required);
         }
@@ -162,17 +173,59 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                 .or(() -> defaults().of("user-secret-file").map(Path::of));
     }
 
+    /** Returns an option from the command line, or else from the environment or the profile. */
+    private Optional<String> option(String name) {
+        return ConnectionOptionDefaults.commandLineValue(command(), name)
+                .or(() -> defaults().of(name));
+    }
+
     /**
-     * Returns the user's name and secret, if a user is configured. They authenticate sends and receives, and also admin
+     * Returns the user's secret or token, if one is configured. It authenticates sends and receives, and also admin
      * requests unless the cluster secret is given.
      */
     private Optional<UserCredential> credential() {
+        Optional<Path> file = option("token-file").map(Path::of);
+        CommandFailure.throwUsageErrorIf(
+                file.isPresent() && userSecretFile().isPresent(),
+                "both a token file and a user's secret file are set; keep only one of --token-file ($ARGOSY_TOKEN_FILE)"
+                        + " and --user-secret-file ($ARGOSY_USER_SECRET_FILE)");
+        if (file.isPresent()) {
+            return Optional.of(UserCredential.ofToken(user().orElse(""), () -> readToken(file.get())));
+        }
+        if (userSecretFile().isEmpty() && option("oidc-issuer").isPresent()) {
+            return Optional.of(UserCredential.ofToken(user().orElse(""), savedLogin()::accessToken));
+        }
         return user().map(name -> new UserCredential(name, secretOf(name)));
+    }
+
+    /** Reads a token, or fails with a usage error. */
+    public static String readToken(Path file) {
+        try {
+            return BearerTokens.read(file);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns the session with the identity provider that the profile or the environment names. */
+    public SavedLogin savedLogin() {
+        String advice = "this command needs a profile with an identity provider: run 'argosy profile create NAME"
+                + " --endpoints HOST:PORT --tls --oidc-issuer URL --oidc-client ID', and select it";
+        var settings = new OidcClient.Settings(
+                option("oidc-issuer").orElseThrow(() -> CommandFailure.usage(advice)),
+                option("oidc-client").orElseThrow(() -> CommandFailure.usage(advice)),
+                Optional.empty(),
+                option("oidc-ca").map(Path::of).map(CaCertificates::read).orElse(""),
+                option("oidc-scope").orElse(OidcClient.SCOPE_DEFAULT));
+        return new SavedLogin(
+                RootCommandOptions.environmentOf(command()).requireProfiles().loginDirectory(), settings);
     }
 
     /** Returns whether the command has credentials for admin requests: the cluster secret or a user. */
     public boolean hasAdminCredentials() {
-        return secretFile().isPresent() || user().isPresent();
+        return secretFile().isPresent()
+                || user().isPresent()
+                || option("token-file").or(() -> option("oidc-issuer")).isPresent();
     }
 
     /**
@@ -229,6 +282,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         secretFile().ifPresent(file -> options.put("secret-file", file.toString()));
         user().ifPresent(name -> options.put("user", name));
         userSecretFile().ifPresent(file -> options.put("user-secret-file", file.toString()));
+        ConnectionProfile.TOKEN_OPTIONS.forEach(name -> option(name).ifPresent(value -> options.put(name, value)));
         options.putAll(tls.effectiveOptions());
         return options;
     }

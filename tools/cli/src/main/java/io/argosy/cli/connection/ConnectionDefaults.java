@@ -4,6 +4,7 @@ import io.argosy.benchmarks.ConnectionOptionDefaults;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -21,10 +22,13 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
      * Otherwise the command would log in with the cluster secret or with another user's secret.
      */
     private static final Map<String, List<String>> CLI_OVERRIDES_BY_PROFILE_OPTION = Map.of(
-            "secret-file", List.of("user", "tls-certificate"),
-            "user", List.of("tls-certificate"),
-            "user-secret-file", List.of("user", "tls-certificate"),
+            "secret-file", List.of("user", "tls-certificate", "token-file", "oidc-issuer"),
+            "user", List.of("tls-certificate", "token-file", "oidc-issuer"),
+            "user-secret-file", List.of("user", "tls-certificate", "token-file", "oidc-issuer"),
             "tls-insecure", List.of("tls-ca"));
+
+    /** The options that replace a profile's login with a token, for example while the identity provider is down. */
+    private static final List<String> OTHER_LOGINS = List.of("secret-file", "user-secret-file", "tls-certificate");
 
     private final CommandSpec command;
     private final ConnectionOptionDefaults environmentDefaults;
@@ -71,13 +75,28 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
     }
 
     private Optional<String> profileValue(String option) {
-        boolean overridden = CLI_OVERRIDES_BY_PROFILE_OPTION.getOrDefault(option, List.of()).stream()
-                .anyMatch(other -> ConnectionOptionDefaults.commandLineValue(command, other)
-                        .or(() -> environmentDefaults.of(other))
-                        .isPresent());
-        return overridden
+        return overridesOf(option).anyMatch(this::isGiven)
                 ? Optional.empty()
                 : profile.map(used -> used.options().get(option));
+    }
+
+    private Stream<String> overridesOf(String option) {
+        boolean hasToken = profile.filter(
+                        used -> ConnectionProfile.TOKEN_OPTIONS.stream().anyMatch(used.options()::containsKey))
+                .isPresent();
+        if (hasToken && option.equals("user")) {
+            return OTHER_LOGINS.stream();
+        }
+        return ConnectionProfile.TOKEN_OPTIONS.contains(option)
+                ? Stream.concat(
+                        OTHER_LOGINS.stream(), Stream.of(option.equals("token-file") ? "oidc-issuer" : "token-file"))
+                : CLI_OVERRIDES_BY_PROFILE_OPTION.getOrDefault(option, List.of()).stream();
+    }
+
+    private boolean isGiven(String option) {
+        return ConnectionOptionDefaults.commandLineValue(command, option)
+                .or(() -> environmentDefaults.of(option))
+                .isPresent();
     }
 
     /** Returns whether an option, an environment variable or a profile gives the cluster's address. */

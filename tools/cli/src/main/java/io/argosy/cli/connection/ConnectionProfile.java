@@ -36,14 +36,23 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
             "secret-file",
             "user",
             "user-secret-file",
+            "token-file",
+            "oidc-issuer",
+            "oidc-client",
+            "oidc-ca",
+            "oidc-scope",
             "tls",
             "tls-ca",
             "tls-insecure",
             "tls-certificate",
             "tls-key");
 
+    /** The options of a login with a token. */
+    static final List<String> TOKEN_OPTIONS =
+            List.of("token-file", "oidc-issuer", "oidc-client", "oidc-ca", "oidc-scope");
+
     public static final Set<String> FILE_OPTIONS =
-            Set.of("secret-file", "user-secret-file", "tls-ca", "tls-certificate", "tls-key");
+            Set.of("secret-file", "user-secret-file", "token-file", "oidc-ca", "tls-ca", "tls-certificate", "tls-key");
 
     private static final Set<String> FLAGS = Set.of("tls", "tls-insecure");
     private static final String CLUSTER_DIR_KEY = "runs-in";

@@ -62,6 +62,11 @@ public final class ProfileStore {
         return directory.resolve(name + EXTENSION);
     }
 
+    /** Returns the directory of the sessions that {@code argosy login} has saved. */
+    Path loginDirectory() {
+        return directory.resolve("logins");
+    }
+
     private static boolean isValidName(String name) {
         return NAME_PATTERN.matcher(name).matches() && !name.equals(NO_PROFILE);
     }

@@ -24,6 +24,10 @@ public abstract class RootCommandOptions implements ConnectionOptionDefaults.Sou
     @Option(names = "--user-secret-file", paramLabel = "FILE", description = "File that contains the user's secret")
     private @Nullable Path userSecretFile;
 
+    @Option(names = "--token-file", paramLabel = "FILE", description = "File that contains an access token")
+    @SuppressWarnings("UnusedVariable") // ClusterConnectionOptions reads this option through picocli.
+    private @Nullable Path tokenFile;
+
     @Option(names = "--profile", paramLabel = "NAME", description = "Profile to read connection options from")
     @SuppressWarnings("UnusedVariable") // ConnectionDefaults reads this option through picocli.
     private @Nullable String profile;

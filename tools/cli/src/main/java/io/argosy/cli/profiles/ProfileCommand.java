@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -57,9 +58,22 @@ public final class ProfileCommand extends ParentCommand {
     private static void save(ClusterConnectionOptions connection, String name, Optional<Path> clusterDirectory) {
         connection.validateTls();
         Map<String, String> options = new HashMap<>(connection.effectiveOptionsByName());
+        boolean hasProvider = options.keySet().stream().anyMatch(option -> option.startsWith("oidc-"));
+        boolean hasToken = hasProvider || options.containsKey("token-file");
         CommandFailure.throwUsageErrorIf(
-                options.containsKey("user") != options.containsKey("user-secret-file"),
+                hasToken
+                        && (options.containsKey("user-secret-file")
+                                || (hasProvider && options.containsKey("token-file"))),
+                "use only one of --user-secret-file, --token-file and --oidc-issuer");
+        CommandFailure.throwUsageErrorIf(
+                !hasToken && options.containsKey("user") != options.containsKey("user-secret-file"),
                 "--user and --user-secret-file must be used together");
+        if (hasProvider) {
+            CommandFailure.throwUsageErrorIf(
+                    !options.containsKey("oidc-issuer") || !options.containsKey("oidc-client"),
+                    "a login at an identity provider needs both --oidc-issuer and --oidc-client");
+            var unused = connection.savedLogin();
+        }
         options.replaceAll((option, value) ->
                 ConnectionProfile.FILE_OPTIONS.contains(option) ? absolutePath(option, value) : value);
         Optional.ofNullable(options.get("tls-ca")).map(Path::of).ifPresent(ProfileCommand::requireCertificates);
@@ -123,6 +137,10 @@ public final class ProfileCommand extends ParentCommand {
         @Parameters(paramLabel = "NAME", description = "Name of the new profile")
         private String name = "";
 
+        @Mixin
+        @SuppressWarnings("UnusedVariable") // The connection options read them through picocli.
+        private final OidcOptions oidc = new OidcOptions();
+
         @Override
         public void run() {
             ProfileStore profiles = environment(connection).requireProfiles();
@@ -147,7 +165,7 @@ public final class ProfileCommand extends ParentCommand {
             name = "alter",
             description = {
                 "Adds or changes connection, login and TLS options in a profile.",
-                "The other options are kept, except that --user and --tls-certificate replace the saved login, and"
+                "The other options are kept, except that a new way to log in replaces the saved one, and"
                         + " --tls-ca replaces --tls-insecure. The ARGOSY_* connection variables are ignored. To remove"
                         + " an option, edit the profile's file."
             },
@@ -156,6 +174,10 @@ public final class ProfileCommand extends ParentCommand {
 
         @Parameters(paramLabel = "NAME", description = "Name of the profile")
         private String name = "";
+
+        @Mixin
+        @SuppressWarnings("UnusedVariable") // The connection options read them through picocli.
+        private final OidcOptions oidc = new OidcOptions();
 
         @Override
         public void run() {

@@ -130,6 +130,10 @@ public final class AuditCommand extends ParentCommand {
                 return caller().getUser().isEmpty() && event().getKind() != NoteKind.NOTE_KIND_LOGIN;
             }
 
+            String personSuffix() {
+                return caller().getPerson().isEmpty() ? "" : " (" + caller().getPerson() + ")";
+            }
+
             String reason() {
                 return change.getOutcome().getMessage();
             }
@@ -153,7 +157,9 @@ public final class AuditCommand extends ParentCommand {
                                 ? "(cluster secret)"
                                 : row.caller().getUser().isEmpty()
                                         ? "-"
-                                        : row.caller().getUser())
+                                        : row.caller().getUser() + row.personSuffix())
+                .jsonIfSet("person", row -> row.caller().getPerson())
+                .jsonIfSet("subject", row -> row.caller().getSubject())
                 .json("clusterSecret", EventRow::usedClusterSecret)
                 .columnAndJson("FROM", "address", row -> row.caller().getAddress(), ColumnLayout.PLAIN.withHideOrder(2))
                 .json("changeKind", row -> label(row.event().getKind()))

@@ -273,7 +273,9 @@ public final class ClusterSettingsEditor {
                 return before;
             }
             CommandFailure.rejectIfPresent(ClusterSettingsValidator.validationError(next));
-            if (ClusterSettingsValidator.addsDelayLevels(before, next) && !groupFailures.isEmpty()) {
+            if ((ClusterSettingsValidator.addsDelayLevels(before, next)
+                            || ClusterSettingsValidator.addsTokenIssuers(before, next))
+                    && !groupFailures.isEmpty()) {
                 throw groupFailures.get(0); // That broker group may be too old to apply them.
             }
             requireBrokersSupportNewLimits(before, next, copies);
@@ -324,6 +326,9 @@ public final class ClusterSettingsEditor {
             }
             if (!part.response.getAppliesDelayLevels() && ClusterSettingsValidator.addsDelayLevels(before, next)) {
                 throw featureLevelFailure("custom delay levels need", Feature.DELAY_LEVELS, part);
+            }
+            if (!part.response.getAcceptsTokens() && ClusterSettingsValidator.addsTokenIssuers(before, next)) {
+                throw featureLevelFailure("a token issuer needs", Feature.TOKEN_LOGIN, part);
             }
             if (!part.response.getEnforcesReserves() && ClusterSettingsValidator.addsReservedSpace(before, next)) {
                 throw featureLevelFailure("the reserve of a namespace needs", Feature.RESERVES, part);

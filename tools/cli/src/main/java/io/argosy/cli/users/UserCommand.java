@@ -16,8 +16,11 @@ import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.LoginRule;
+import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.ClusterSettingsValidator;
+import io.argosy.wire.access.TokenIssuers;
 import io.argosy.wire.access.UserSecretFile;
 import io.argosy.wire.name.HostPortFormat;
 import java.io.IOException;
@@ -30,13 +33,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,6 +75,10 @@ public final class UserCommand extends ParentCommand {
     private static final String REMOTING_ADMIN =
             "Whether the user's operator permissions also apply to remoting tools such as mqadmin. Set it to"
                     + " false unless the user needs these tools, because a captured remoting signature can be replayed";
+
+    private static final String LOGIN_RULE =
+            "Let tokens log in as this user if their claim has exactly this value. Append"
+                    + " ' from ISSUER' if the cluster has several issuers. Can be repeated";
 
     /** The {@code --secret-from} option, which supplies a user's secret instead of generating one. */
     static final class SecretOption {
@@ -116,8 +123,15 @@ public final class UserCommand extends ParentCommand {
 
     @Command(
             name = "create",
-            description = "Creates a user and prints its secret. Save the secret, because it cannot be shown again.",
-            footer = {"argosy user create shop", "argosy user create admin --superuser"})
+            description = {
+                "Creates a user and prints its secret. Save the secret, because it cannot be shown again.",
+                "A user with --login gets no secret, unless you pass --secret-from."
+            },
+            footer = {
+                "argosy user create shop",
+                "argosy user create admin --superuser",
+                "argosy user create ops --login groups=mq-admins"
+            })
     static final class Create extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "USER", description = "Name of the user, which clients use as their access key")
@@ -133,27 +147,44 @@ public final class UserCommand extends ParentCommand {
                 description = REMOTING_ADMIN + " (default: true)")
         private boolean remotingAdmin = true;
 
+        @Option(names = "--login", paramLabel = "CLAIM=VALUE", description = LOGIN_RULE)
+        private List<String> loginRules = List.of();
+
         @Mixin
         private final SecretOption secretOption = new SecretOption();
 
         @Override
         public void run() {
             CommandFailure.throwUsageErrorIf(ClusterSettingsValidator.nameProblem(name));
+            if (!loginRules.isEmpty() && !secretOption.isGiven()) {
+                ClusterSettingsEditor.change(connection, this::addUser);
+                connection.printOneLineResult(
+                        "User",
+                        JsonDocuments.newObject().put("name", name),
+                        "user " + name + " is created; it has no secret, and logs in with tokens");
+                return;
+            }
             storeSecret(connection, name, secretOption, (draft, secret) -> {
                 int at = indexOfUser(draft.settings.build(), name);
-                if (at >= 0 && draft.hasEncryptedSecret(draft.settings.getUsers(at))) {
-                    return;
+                if (at < 0 || !draft.hasEncryptedSecret(draft.settings.getUsers(at))) {
+                    addUser(draft).addSecrets(draft.encrypt(secret));
                 }
-                if (at >= 0) {
-                    throw CommandFailure.rejected("user '" + name
-                            + "' already exists; to give the user a new secret, run 'argosy user secret " + name + "'");
-                }
-                draft.settings.addUsers(User.newBuilder()
-                        .setName(name)
-                        .setSuperuser(superuser)
-                        .setRemotingAdminDisabled(!remotingAdmin)
-                        .addSecrets(draft.encrypt(secret)));
             });
+        }
+
+        private User.Builder addUser(ClusterSettingsEditor.SettingsDraft draft) {
+            CommandFailure.rejectIfPresent(
+                    indexOfUser(draft.settings.build(), name) >= 0,
+                    "user '" + name + "' already exists; "
+                            + (loginRules.isEmpty()
+                                    ? "to give the user a new secret, run 'argosy user secret " + name + "'"
+                                    : "to add a login rule, run 'argosy user alter " + name + " --login CLAIM=VALUE'"));
+            return draft.settings
+                    .addUsersBuilder()
+                    .setName(name)
+                    .setSuperuser(superuser)
+                    .setRemotingAdminDisabled(!remotingAdmin)
+                    .addAllLoginRules(LoginRules.parse(loginRules, draft.settings.getTokenIssuersList()));
         }
     }
 
@@ -258,6 +289,14 @@ public final class UserCommand extends ParentCommand {
                 .column("QUOTAS", row -> QuotaOptions.formatQuotas(row.user), ColumnLayout.SPARSE.withHideOrder(2))
                 .columnAndJson("ADDRESSES", "addresses", Row::clientAddressCount)
                 .json(Row::user, LIMIT_FIELDS)
+                .column(
+                        "LOGIN",
+                        row -> String.join(
+                                ", ",
+                                row.user.getLoginRulesList().stream()
+                                        .map(TokenIssuers::format)
+                                        .toList()),
+                        ColumnLayout.SPARSE.wrapped())
                 .column("STATE", row -> row.user.getDisabled() ? "disabled" : "", ColumnLayout.SPARSE);
     }
 
@@ -273,12 +312,13 @@ public final class UserCommand extends ParentCommand {
                             .filter(millis -> millis > 0)
                             .map(Instant::ofEpochMilli))
             .json("quotas", QuotaOptions::quotasAsJson)
-            .json("remotingAdmin", user -> !user.getRemotingAdminDisabled());
+            .json("remotingAdmin", user -> !user.getRemotingAdminDisabled())
+            .json("login", LoginRules::of);
 
     @Command(
             name = "alter",
             description = {
-                "Changes a user: disables or enables it, sets its superuser status or quotas, or revokes"
+                "Changes a user: disables or enables it, sets its superuser status, login rules or quotas, or revokes"
                         + " its certificates.",
                 "Quotas apply only while access control is on. Set a quota to 'none' to remove it."
             },
@@ -315,6 +355,15 @@ public final class UserCommand extends ParentCommand {
                 })
         private @Nullable String certificatesValidSince;
 
+        @Option(names = "--login", paramLabel = "CLAIM=VALUE", description = LOGIN_RULE)
+        private List<String> addedRules = List.of();
+
+        @Option(
+                names = "--remove-login",
+                paramLabel = "CLAIM=VALUE",
+                description = "Remove a login rule. Its tokens are rejected within a second. Can be repeated")
+        private List<String> removedRules = List.of();
+
         @Mixin
         private final QuotaOptions quotas = new QuotaOptions();
 
@@ -330,9 +379,12 @@ public final class UserCommand extends ParentCommand {
                             && superuser == null
                             && remotingAdmin == null
                             && since.isEmpty()
+                            && addedRules.isEmpty()
+                            && removedRules.isEmpty()
                             && quotas.isEmpty(),
-                    "nothing to change: specify --disabled, --superuser, --remoting-admin, --certificates-since or a quota");
-            alter(connection, name, user -> {
+                    "nothing to change: specify --disabled, --superuser, --remoting-admin, --certificates-since, --login, --remove-login or a quota");
+            alter(connection, name, (user, issuers) -> {
+                changeLoginRules(user, issuers);
                 if (disabled != null) {
                     user.setDisabled(disabled);
                 }
@@ -345,6 +397,18 @@ public final class UserCommand extends ParentCommand {
                 since.ifPresent(user::setCertificatesSinceMillis);
                 quotas.applyTo(user);
             });
+        }
+
+        private void changeLoginRules(User.Builder user, List<TokenIssuer> issuers) {
+            Set<LoginRule> rules = new LinkedHashSet<>(user.getLoginRulesList());
+            for (LoginRule rule : LoginRules.parse(removedRules, issuers)) {
+                CommandFailure.rejectIfPresent(
+                        !rules.remove(rule),
+                        "user '" + name + "' has no login rule '" + LoginRules.format(rule) + "'; its rules are "
+                                + LoginRules.of(user));
+            }
+            rules.addAll(LoginRules.parse(addedRules, issuers));
+            user.clearLoginRules().addAllLoginRules(rules);
         }
 
         /** Parses a time and truncates it to seconds, the precision of certificate validity. */
@@ -378,7 +442,7 @@ public final class UserCommand extends ParentCommand {
         public void run() {
             if (endRotation) {
                 CommandFailure.throwUsageErrorIf(secretOption.isGiven(), "--end cannot be combined with --secret-from");
-                alter(connection, name, user -> {
+                alter(connection, name, (user, issuers) -> {
                     CommandFailure.rejectIfPresent(
                             user.getSecretsCount() == 0,
                             "user '" + name + "' has no secret; generate one with 'argosy user secret " + name + "'");
@@ -433,10 +497,13 @@ public final class UserCommand extends ParentCommand {
         }
     }
 
-    private static void alter(ClusterConnectionOptions connection, String name, Consumer<User.Builder> change) {
+    private static void alter(
+            ClusterConnectionOptions connection, String name, BiConsumer<User.Builder, List<TokenIssuer>> change) {
         ClusterSettings after = ClusterSettingsEditor.change(
                 connection,
-                draft -> change.accept(draft.settings.getUsersBuilder(requireUserIndex(draft.settings.build(), name))));
+                draft -> change.accept(
+                        draft.settings.getUsersBuilder(requireUserIndex(draft.settings.build(), name)),
+                        draft.settings.getTokenIssuersList()));
         User user = after.getUsers(requireUserIndex(after, name));
         connection.printResult(
                 "User",

@@ -5,6 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.proto.v1.DescribeCallerResponse;
+import java.time.Instant;
 import picocli.CommandLine.Command;
 
 /** {@code argosy user whoami}: shows the authenticated user and its permissions. */
@@ -25,13 +26,18 @@ final class WhoAmICommand extends ClusterClientCommand implements Runnable {
 
     private static String formatCaller(DescribeCallerResponse caller) {
         String newline = System.lineSeparator();
+        String user = caller.getUser()
+                + (caller.hasToken()
+                        ? " (" + caller.getToken().getPerson() + ", token valid until "
+                                + Instant.ofEpochMilli(caller.getToken().getExpiresMillis()) + ")"
+                        : "");
         if (caller.getSuperuser()) {
             return (caller.getUser().isEmpty()
                             ? "the cluster secret: it may do everything"
-                            : caller.getUser() + " is a superuser: it may do everything")
+                            : user + " is a superuser: it may do everything")
                     + newline;
         }
-        StringBuilder text = new StringBuilder(caller.getUser());
+        StringBuilder text = new StringBuilder(user);
         text.append(caller.getGrantsCount() == 0 ? " has no permissions" : " may")
                 .append(newline);
         for (var grant : caller.getGrantsList()) {

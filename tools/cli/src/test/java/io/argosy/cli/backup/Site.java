@@ -329,7 +329,7 @@ public final class Site implements AutoCloseable {
                 .openAdminClient(TestClusters.TIMEOUT);
     }
 
-    String endpoints() {
+    public String endpoints() {
         return namesrv.clientAddress().toString();
     }
 

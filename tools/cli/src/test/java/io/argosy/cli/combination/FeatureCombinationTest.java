@@ -89,6 +89,16 @@ class FeatureCombinationTest {
                         + " open a transaction, stage an offset, restore, open a transaction, delete the topic, commit, undelete the topic");
     }
 
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"ONE_BROKER_GROUP", "REPLICATED_PARTICIPANT"})
+    void tokensLogInThroughAFailoverAHandOverAndARestore(Layout wanted) throws Exception {
+        verifyScript(
+                wanted,
+                "log in with a new key, send with Argosy, change the leader, hand over, send with Argosy, restore,"
+                        + " send with Argosy, log in with a new key, restart a replica and make it lead, compact");
+    }
+
     private static void verifyScript(Layout wanted, String operations) throws Exception {
         var random = new SplittableRandom(1);
         verify(

@@ -68,6 +68,8 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("move to history", 6, HAS_MESSAGES, AdminOperations::moveToHistory),
             new Operation("delete the topic", 4, HAS_MESSAGES, AdminOperations::deleteTopic),
             new Operation("undelete the topic", 40, TOPIC_EXISTS.negate(), AdminOperations::undeleteTopic),
+            new Operation(
+                    "log in with a new key", 3, scenario -> true, (scenario, random) -> scenario.logInWithNewKey()),
             new Operation("change the leader", 5, scenario -> true, AdminOperations::changeLeader),
             new Operation("restart a replica and make it lead", 1, scenario -> true, AdminOperations::restartReplica),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),

@@ -7,6 +7,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.broker.Broker;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
 import io.argosy.cli.backup.Site;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -19,6 +20,7 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.server.remoting.ProducerQueueList;
+import io.argosy.wire.testing.FakeIdentityProvider;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -32,6 +34,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.IsolationLevel;
+import org.jspecify.annotations.Nullable;
 
 /** One run of a sequence: a new topic on a shared cluster, its clients, and its model. */
 final class Scenario implements AutoCloseable {
@@ -59,6 +62,7 @@ final class Scenario implements AutoCloseable {
     private final Map<String, RocketMqConnections> rocketMq = new TreeMap<>();
     private final Map<String, Integer> topicIds = new TreeMap<>();
     private AdminClient admin;
+    private @Nullable FakeIdentityProvider provider;
 
     Scenario(Site site, Layout layout, String topic) throws IOException {
         this.layout = layout;
@@ -124,9 +128,31 @@ final class Scenario implements AutoCloseable {
             int port = site.broker(new Site.Id(group, 1)).clientAddress().port();
             rocketMq.put(group, new RocketMqConnections(port, topic, layout.partitionsOf(group)));
         }
-        argosy = site.client();
-        pullConsumer = argosy.pullConsumer(topic + "-argosy").build();
+        connectArgosyClient();
         admin = site.openAdminClient();
+    }
+
+    private void connectArgosyClient() {
+        ArgosyClient.Builder builder = TestClusters.clientBuilder(site.endpoints());
+        if (provider != null) {
+            String token = provider.token(topic, site.clock().instant().plus(Duration.ofDays(3650)));
+            builder.token(() -> token);
+        }
+        argosy = builder.build();
+        pullConsumer = argosy.pullConsumer(topic + "-argosy").build();
+    }
+
+    /** From now on, the Argosy client logs in with a token whose key no broker knows yet. */
+    String logInWithNewKey() throws IOException {
+        if (provider == null) {
+            provider = new FakeIdentityProvider();
+            site.run("cluster oidc add --audience argosy", provider.url()).assertSucceeded();
+            site.run("user create", topic, "--login=sub=" + topic).assertSucceeded();
+        }
+        provider.rotateKey();
+        argosy.close();
+        connectArgosyClient();
+        return provider.url();
     }
 
     void disconnect() throws IOException {
@@ -247,8 +273,15 @@ final class Scenario implements AutoCloseable {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);
                 layout.brokerGroups.forEach(group -> admin(group, stub -> stub.changeBackup(request.build())));
             }
+            if (provider != null) {
+                site.run("user delete --yes", topic).assertSucceeded();
+                site.run("cluster oidc remove", provider.url()).assertSucceeded();
+            }
         } finally {
             disconnect();
+            if (provider != null) {
+                provider.close();
+            }
         }
     }
 }

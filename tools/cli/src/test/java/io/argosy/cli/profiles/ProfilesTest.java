@@ -13,8 +13,6 @@ import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.ConnectionProfile;
 import io.argosy.cli.connection.ProfileStore;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -360,13 +358,6 @@ final class ProfilesTest {
     }
 
     private Run run(String... args) {
-        String[] words = Run.splitArgs(args);
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        int code = ArgosyMain.commandLineFor(words, cliEnvironment())
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(words);
-        return new Run(code, out.toString(), err.toString());
+        return Run.in(cliEnvironment(), args);
     }
 }

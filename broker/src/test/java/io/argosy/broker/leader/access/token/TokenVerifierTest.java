@@ -1,0 +1,333 @@
+package io.argosy.broker.leader.access.token;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jose.util.Base64URL;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.testing.FakeIdentityProvider;
+import io.argosy.wire.tls.CertificateAuthority;
+import io.argosy.wire.tls.PemCodec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.SecureRandom;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Most cases come from bug reports against the OIDC support of Kafka, Strimzi, Pulsar, RabbitMQ and OpenSearch. */
+@SuppressWarnings("JavaUtilDate") // Nimbus takes dates.
+final class TokenVerifierTest {
+
+    @TempDir
+    private Path directory;
+
+    private final FakeIdentityProvider provider = new FakeIdentityProvider();
+    private final ClusterSettings.Builder settings =
+            ClusterSettings.newBuilder().addTokenIssuers(provider.issuer());
+    private volatile Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    private TokenVerifier verifier;
+
+    TokenVerifierTest() throws IOException {}
+
+    @BeforeEach
+    void start() {
+        settings.addUsers(user("shop", "sub", "shop-service"));
+        verifier = new TokenVerifier(directory, () -> now);
+    }
+
+    @AfterEach
+    void stop() {
+        verifier.close();
+        provider.close();
+    }
+
+    private User.Builder user(String name, String claim, String value) {
+        return User.newBuilder().setName(name).addLoginRules(provider.rule(claim, value));
+    }
+
+    private AuthenticationResult identify(String token, String user) {
+        verifier.applySettings(settings.build());
+        return verifier.identifyWithNewKeys("Bearer " + token, user).join();
+    }
+
+    /** Returns the user, or else why the token is not accepted. */
+    private String outcome(String token) {
+        AuthenticationResult result = identify(token, "");
+        return result.user() + result.failureReason();
+    }
+
+    private String outcome(JWTClaimsSet.Builder claims) {
+        return outcome(provider.sign(claims));
+    }
+
+    private void restart() {
+        verifier.close();
+        verifier = new TokenVerifier(directory, () -> now);
+    }
+
+    @Test
+    void cachedTokenIsValidUntilAMinuteAfterItExpires() {
+        String token = provider.token("shop-service", now.plusSeconds(10));
+        assertThat(outcome(token)).isEqualTo("shop");
+
+        now = now.plusSeconds(69);
+        assertThat(verifier.identify("Bearer " + token, "").user()).isEqualTo("shop");
+        now = now.plusSeconds(1);
+        assertThat(verifier.identify("Bearer " + token, "").failureReason()).contains("rejected: it expired at");
+    }
+
+    @Test
+    void tokenNeedsAValidityPeriodAndASubject() {
+        assertThat(outcome(provider.claims("shop-service").notBeforeTime(Date.from(now.plusSeconds(60)))))
+                .isEqualTo("shop");
+        assertThat(outcome(provider.claims("shop-service").notBeforeTime(Date.from(now.plusSeconds(61)))))
+                .contains("not valid before", "clocks");
+        assertThat(outcome(provider.claims("shop-service").expirationTime(null)))
+                .contains("no expiry time");
+        assertThat(outcome(provider.claims(" "))).contains("no subject");
+    }
+
+    @Test
+    void anyAudienceOfTheTokenMayMatchAnyOfTheIssuer() {
+        settings.getTokenIssuersBuilder(0).addAudiences("api://mq");
+
+        assertThat(outcome(provider.claims("shop-service").audience(List.of("account", "api://mq"))))
+                .isEqualTo("shop");
+        assertThat(outcome(provider.claims("shop-service").audience("account")))
+                .contains("[account]", "[argosy, api://mq]");
+        assertThat(outcome(provider.claims("shop-service").audience(List.of()))).contains("its audience is []");
+    }
+
+    @Test
+    void issuersThatDifferByASuffixAreBothNamed() {
+        assertThat(outcome(provider.claims("shop-service").issuer(provider.url() + "/")))
+                .contains("'" + provider.url() + "/'", "'" + provider.url() + "'");
+        assertThat(outcome(provider.claims("shop-service").issuer("https://other.example")))
+                .contains("other.example")
+                .doesNotContain(provider.url());
+    }
+
+    @Test
+    void rsaTokensOfAnyTypeAreAcceptedWithOrWithoutAKeyId() throws Exception {
+        RSAKey key = new RSAKeyGenerator(2048).keyID("rsa").generate();
+        provider.keys.add(key);
+        for (var header : List.of(
+                new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("rsa").type(new JOSEObjectType("at+jwt")),
+                new JWSHeader.Builder(JWSAlgorithm.PS512))) {
+            assertThat(outcome(
+                            FakeIdentityProvider.sign(provider.claims("shop-service"), header, new RSASSASigner(key))))
+                    .isEqualTo("shop");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "groups, /IT/mq admins, true",
+        "groups, /IT, false",
+        "realm_access.roles, writer, true",
+        "kubernetes.io.serviceaccount.name, billing, true",
+        "scope, mq:write, true",
+        "scope, mq, false",
+        "admin, true, true",
+        "tenant, 42, true",
+        "email, anna@example.com, false"
+    })
+    void ruleMatchesOneExactValueOfAClaim(String claim, String value, boolean matches) {
+        settings.addUsers(user("ops", claim, value));
+        var claims = provider.claims("anna")
+                .claim("groups", List.of("staff", "/IT/mq admins"))
+                .claim("realm_access", Map.of("roles", List.of("writer")))
+                .claim("kubernetes.io", Map.of("serviceaccount", Map.of("name", "billing")))
+                .claim("scope", "openid mq:write")
+                .claim("admin", true)
+                .claim("tenant", 42)
+                .claim("email", "anna@example.com")
+                .claim("email_verified", false);
+
+        assertThat(outcome(claims)).startsWith(matches ? "ops" : "the token was rejected: no login rule matches anna ");
+    }
+
+    @Test
+    void callerChoosesAmongMatchingUsersUnlessARuleNamesItsSubject() {
+        settings.addUsers(user("ops", "groups", "a")).addUsers(user("dev", "groups", "b"));
+        String token = provider.sign(
+                provider.claims("id-1").claim("groups", List.of("a", "b")).claim("email", "anna@example.com\n"));
+
+        assertThat(outcome(token)).contains("anna@example.com? can log in as dev or ops");
+        assertThat(identify(token, "ops").user()).isEqualTo("ops");
+        assertThat(identify(token, "*").token().orElseThrow().users()).containsExactly("dev", "ops");
+        assertThat(identify(token, "shop").failureReason()).contains("but not as 'shop'");
+
+        settings.addUsers(user("anna", "sub", "id-1"));
+        assertThat(outcome(token)).isEqualTo("anna");
+        settings.getUsersBuilder(3).setDisabled(true);
+        assertThat(identify(token, "ops").failureReason()).contains("user 'anna' is disabled");
+    }
+
+    @Test
+    void ruleAndKeysOfOneIssuerDoNotServeAnother() throws IOException {
+        try (var other = new FakeIdentityProvider()) {
+            settings.addTokenIssuers(other.issuer());
+
+            assertThat(outcome(other.token("shop-service"))).contains("no login rule matches");
+            assertThat(outcome(other.sign(provider.claims("shop-service")))).contains("rejected: no current key");
+        }
+    }
+
+    @Test
+    void newKeyIsFetchedAndAWithdrawnOneStopsWorking() {
+        String old = provider.token("shop-service");
+        assertThat(outcome(old)).isEqualTo("shop");
+        provider.rotateKey();
+        assertThat(outcome(provider.token("shop-service"))).isEqualTo("shop");
+        assertThat(verifier.identify("Bearer " + old, "").user()).isEqualTo("shop");
+
+        provider.keys.remove(0);
+        verifier.refreshKeys().join();
+
+        assertThat(verifier.identify("Bearer " + old, "").isAuthenticated()).isFalse();
+    }
+
+    @Test
+    void forgedTokensShareTheirFetches() {
+        assertThat(outcome(provider.token("shop-service"))).isEqualTo("shop");
+        var key = FakeIdentityProvider.newKey();
+        List<String> forged = Stream.generate(
+                        () -> "Bearer " + FakeIdentityProvider.sign(provider.claims("shop-service"), key))
+                .limit(100)
+                .toList();
+
+        var results = forged.stream()
+                .map(token -> verifier.identifyWithNewKeys(token, ""))
+                .toList();
+
+        assertThat(results)
+                .allSatisfy(result -> assertThat(result.join().failureReason()).contains("rejected: no current key"));
+        assertThat(provider.keyFetches).hasValueLessThan(20);
+    }
+
+    @Test
+    void savedKeysServeForADayWhileTheProviderIsDown() {
+        String token = provider.token("shop-service", now.plus(Duration.ofDays(7)));
+        assertThat(outcome(token)).isEqualTo("shop");
+        verifier.refreshKeys().join();
+        provider.down = true;
+        restart();
+
+        now = now.plus(Duration.ofHours(23));
+        assertThat(outcome(token)).isEqualTo("shop");
+        now = now.plus(Duration.ofHours(1));
+        assertThat(outcome(token)).contains("cannot be checked now", "HTTP status 503");
+        provider.down = false;
+        assertThat(outcome(token)).isEqualTo("shop");
+    }
+
+    @Test
+    void keysThatCannotBeSavedStillServe() throws IOException {
+        Files.createFile(directory.resolve("token-keys"));
+
+        assertThat(outcome(provider.token("shop-service"))).isEqualTo("shop");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "issuer, https://sso.example.com/v2.0, calls itself 'https://sso.example.com/v2.0'",
+        "jwks_uri, http://sso.example.com/keys, must be an https:// URL",
+        "jwks_uri, file:///etc/keys, must be an https:// URL"
+    })
+    void faultyDiscoveryDocumentIsExplained(String member, String value, String cause) {
+        provider.discoveryOverrides.put(member, value);
+
+        assertThat(outcome(provider.token("shop-service"))).contains("cannot be checked now", cause);
+    }
+
+    @Test
+    void providerWithAPrivateCaNeedsThatCa() throws Exception {
+        var random = new SecureRandom();
+        var ca = CertificateAuthority.create(now, Duration.ofDays(1), random);
+        var issued = ca.issueForServer("127.0.0.1", now, Duration.ofDays(1), random);
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        store.setKeyEntry("server", issued.key(), new char[1], new Certificate[] {issued.certificate()});
+        var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, new char[1]);
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(keys.getKeyManagers(), null, null);
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(tls));
+        try (var secure = new FakeIdentityProvider(server)) {
+            settings.setTokenIssuers(0, secure.issuer()).getUsersBuilder(0).setLoginRules(0, secure.rule("sub", "a"));
+            assertThat(outcome(secure.token("a"))).contains("TLS failed", "private CA");
+
+            settings.getTokenIssuersBuilder(0).setCaCertificates(PemCodec.of(ca.certificate()));
+
+            assertThat(outcome(secure.token("a"))).isEqualTo("shop");
+        }
+    }
+
+    @Test
+    void damagedTokensAreNeitherAcceptedNorQuoted() {
+        String token = provider.token("shop-service");
+        assertThat(outcome(token)).isEqualTo("shop");
+        var random = new SplittableRandom(1);
+        List<String> values =
+                List.of("null", "[]", "{}", "1e999", "[null]", "\"\"", "[".repeat(5_000), "{\"a\":1}", "true");
+        List<String> members = List.of("alg", "kid", "crit", "b64", "jwk", "enc", "iss", "aud", "exp", "nbf", "sub");
+        for (int i = 0; i < 1_000; i++) {
+            String[] parts = token.split("\\.", -1);
+            int part = random.nextInt(2);
+            String json = new Base64URL(parts[part]).decodeToString();
+            String value = values.get(random.nextInt(values.size()));
+            String member = "\"" + members.get(random.nextInt(members.size())) + "\":";
+            String changed = switch (random.nextInt(3)) {
+                case 0 -> value;
+                case 1 -> json.substring(0, random.nextInt(json.length()));
+                default -> "{" + member + value + "," + json.substring(1).replace(member, "\"x\":");
+            };
+            parts[part] = Base64URL.encode(changed.getBytes(UTF_8)).toString();
+
+            AuthenticationResult result = verifier.identify("Bearer " + String.join(".", parts), "");
+
+            assertThat(result.isBlocked()).as(changed).isTrue();
+            assertThat(result.failureReason()).doesNotContain(parts[2]);
+        }
+    }
+
+    @Test
+    void clusterWithoutAnIssuerWritesNoFile() {
+        verifier.applySettings(ClusterSettings.getDefaultInstance());
+
+        assertThat(verifier.hasIssuers()).isFalse();
+        assertThat(directory).isEmptyDirectory();
+    }
+}
