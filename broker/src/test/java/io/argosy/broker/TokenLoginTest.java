@@ -243,10 +243,7 @@ final class TokenLoginTest {
         String largest = provider.sign(provider.claims("first").claim("groups", "x".repeat(11_900)));
         Logger logger = (Logger) LoggerFactory.getLogger("io.argosy");
         Level before = logger.getLevel();
-        var logs = new ListAppender<ILoggingEvent>();
-        logs.list = new CopyOnWriteArrayList<>();
-        logs.start();
-        logger.addAppender(logs);
+        var logs = record(logger);
         logger.setLevel(Level.DEBUG);
         try {
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_ON)) {
@@ -288,6 +285,14 @@ final class TokenLoginTest {
                                 .addKinds(NoteKind.NOTE_KIND_LOGIN)
                                 .build());
         assertThat(recorded).contains("the token was rejected").doesNotContain("eyJ", "an-opaque-token");
+    }
+
+    private static ListAppender<ILoggingEvent> record(Logger logger) {
+        var events = new ListAppender<ILoggingEvent>();
+        events.list = new CopyOnWriteArrayList<>();
+        events.start();
+        logger.addAppender(events);
+        return events;
     }
 
     private String routeAtNameServer(Metadata headers) {
@@ -517,6 +522,9 @@ final class TokenLoginTest {
     @Test
     void auditLogNamesThePersonBehindAForwardedChange() throws Exception {
         String token = provider.sign(provider.claims("first").claim("email", "anna@example.com"));
+        Logger audit = (Logger) LoggerFactory.getLogger("audit");
+        audit.setLevel(Level.INFO);
+        var lines = record(audit);
 
         assertOk(AdminGrpc.newBlockingStub(channel(follower()))
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(token)))
@@ -531,6 +539,11 @@ final class TokenLoginTest {
                 .map(note -> note.getBy().getUser() + " " + note.getBy().getPerson() + " "
                         + note.getBy().getSubject())
                 .containsExactly("shop anna@example.com first"));
+        audit.detachAppender(lines);
+        audit.setLevel(null);
+        assertThat(lines.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .anyMatch(line -> line.contains("user=shop person=anna@example.com subject=first address="));
     }
 
     @Test

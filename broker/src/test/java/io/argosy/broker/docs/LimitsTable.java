@@ -168,6 +168,8 @@ final class LimitsTable {
                     "Characters stored of a consumer's failure reason",
                     Unit.COUNT,
                     "wire.protocol.ConsumerFailureText#CHARS_MAX"),
+            new Limit("Size of an access token", Unit.BYTES, "wire.access.BearerTokens#TOKEN_CHARS_MAX"),
+            new Limit("Token issuers", Unit.COUNT, "wire.access.TokenIssuers#ISSUERS_MAX"),
             new Limit(
                     "Total size of all users and permissions",
                     Unit.BYTES,

@@ -122,10 +122,14 @@ public final class AuditRecorder {
     /** Writes the event to the broker's log file. Its number is 0 if it is not in the replicated audit log. */
     public static void logEvent(long number, ChangeNote note) {
         log.info(
-                "change={} kind={} user={} address={} what={} {} details={}",
+                "change={} kind={} user={}{} address={} what={} {} details={}",
                 number,
                 note.getKind().name().replace("NOTE_KIND_", "").toLowerCase(Locale.ROOT),
                 note.getBy().getUser().isEmpty() ? "-" : note.getBy().getUser(),
+                note.getBy().getSubject().isEmpty()
+                        ? ""
+                        : " person=" + note.getBy().getPerson().replace(' ', '_') + " subject="
+                                + note.getBy().getSubject().replace(' ', '_'),
                 note.getBy().getAddress(),
                 note.getAction(),
                 note.getResource(),
