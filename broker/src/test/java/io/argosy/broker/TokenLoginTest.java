@@ -212,7 +212,7 @@ final class TokenLoginTest {
         var published = provider.keys.get(0).toPublicJWK();
         var foreign = FakeIdentityProvider.newKey();
         Map<String, String> tokens = new LinkedHashMap<>();
-        tokens.put("it expired at", provider.token("first", Instant.now().minusSeconds(61)));
+        tokens.put("it expired at", provider.token("first", Instant.parse("2020-01-01T00:00:00Z")));
         tokens.put(
                 "its algorithm is 'none'", new PlainJWT(provider.claims("first").build()).serialize());
         tokens.put("longer than 16384", provider.sign(provider.claims("first").claim("groups", "x".repeat(12_500))));
@@ -311,7 +311,7 @@ final class TokenLoginTest {
 
         assertThat(adminOutcome(leader(), remote.get())).isEqualTo("UNAUTHENTICATED");
         await().until(() -> routeAtNameServer(remote.get()), "UNAUTHORIZED"::equals);
-        assertThatThrownBy(() -> ArgosyClient.builder()
+        assertThatThrownBy(() -> cluster.clientBuilder()
                         .endpoints("mq.invalid")
                         .token(() -> "a")
                         .build())
@@ -439,16 +439,15 @@ final class TokenLoginTest {
     @Test
     void kafkaSessionLastsAsLongAsItsNewestToken() throws Exception {
         try (var kafka = new KafkaTestClient(leader().port())) {
-            Instant now = Instant.now();
-            assertThat(kafka.presentToken(provider.token("first", now.plusSeconds(600)))
+            assertThat(kafka.presentToken(provider.token("first", Instant.parse("2200-01-01T00:00:00Z")))
                             .sessionLifetimeMs())
-                    .isBetween(500_000L, 660_000L);
+                    .isGreaterThan(Duration.ofDays(365).toMillis());
             // Each login has its own limits on requests and bytes.
             for (int i = 0; i < 10; i++) {
                 String large = provider.sign(provider.claims("second").claim("groups", "x".repeat(5_000)));
                 assertThat(kafka.presentToken(large, "user=shop", "logicalCluster=a")
                                 .sessionLifetimeMs())
-                        .isGreaterThan(3_000_000);
+                        .isBetween(3_000_000L, 3_660_000L);
             }
             removeFirstRule();
 

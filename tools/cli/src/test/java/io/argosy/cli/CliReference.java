@@ -104,7 +104,10 @@ final class CliReference {
     private static String renderPage(CommandSpec command) {
         List<OptionSpec> shared = sharedOptions(command);
         List<String> blocks = new ArrayList<>(markdownBlocks("#", command, List.of()));
-        subcommands(command).forEach(subcommand -> blocks.addAll(markdownBlocks("##", subcommand, shared)));
+        for (CommandSpec subcommand : subcommands(command)) {
+            blocks.addAll(markdownBlocks("##", subcommand, shared));
+            subcommands(subcommand).forEach(nested -> blocks.addAll(markdownBlocks("###", nested, shared)));
+        }
         if (!shared.isEmpty()) {
             blocks.add("## Shared options\n\n" + renderTable("Option", shared));
         }

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
             "The command prints a URL and a code, which you can confirm in a browser on any machine. Later commands"
                     + " renew the token until the provider ends the session."
         },
-        footer = {"argosy login", "argosy login --print-token > anna.token"})
+        footer = {"argosy login", "argosy login --print-token"})
 public final class LoginCommand extends ClusterClientCommand implements Runnable {
 
     @Option(names = "--print-token", description = "Only print the access token of the saved login")
