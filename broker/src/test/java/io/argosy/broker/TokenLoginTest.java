@@ -512,6 +512,16 @@ final class TokenLoginTest {
             }
 
             await().until(() -> adminOutcome(follower.clientAddress(), headers(token)), "UNAVAILABLE"::equals);
+            String endpoints =
+                    follower.clientAddress() + "," + cluster.broker(leader).clientAddress();
+            try (ArgosyClient client = cluster.clientBuilder()
+                    .endpoints(endpoints)
+                    .token(() -> token)
+                    .build()) {
+                assertThat(client.queues(TOPIC))
+                        .as("the route, from the other endpoint")
+                        .hasSize(1);
+            }
         } finally {
             resumed.complete(null);
         }
@@ -543,6 +553,22 @@ final class TokenLoginTest {
         assertThat(lines.list)
                 .map(ILoggingEvent::getFormattedMessage)
                 .anyMatch(line -> line.contains("user=shop person=anna@example.com subject=first address="));
+    }
+
+    @Test
+    void issuerAndTheRemovalOfARuleReachOtherBrokerGroups(@TempDir Path directory) throws Exception {
+        try (LocalCluster own = LocalCluster.start(directory, 1)) {
+            HostPort other = own.startGroup("g2", LocalCluster.freeAddresses()).clientAddress();
+            var home = new ClusterSettingsFixture(own);
+            String token = provider.token("first");
+            home.replace(settings.build());
+            await().until(() -> adminOutcome(other, headers(token)), ACCEPTED::equals);
+
+            settings.getUsersBuilder(0).removeLoginRules(0);
+            home.replace(settings.build());
+
+            await().until(() -> adminOutcome(other, headers(token)), "UNAUTHENTICATED"::equals);
+        }
     }
 
     @Test

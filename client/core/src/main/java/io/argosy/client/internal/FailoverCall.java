@@ -164,7 +164,10 @@ final class FailoverCall<Q, R> {
             }
             lastFailure = StatusCodeClassifier.toCallFailure(status, spec.description);
             link.recheckLeader(spec.target);
-            triedServers.clear();
+            // Any server answers a lookup, so another one can succeed while this one lags or lacks a token's key.
+            if (spec.target instanceof RequestTarget.Group || code != Code.HA_NOT_AVAILABLE) {
+                triedServers.clear();
+            }
             retryLater();
         }
 
