@@ -84,7 +84,7 @@ final class GoldenDataDirectoriesTest {
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
         LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2027-01-01T02:00:00Z"),
         LEVEL_21_RELEASE("level-21/release-with-backup", FlushMode.FSYNC, "2027-01-02T06:00:00Z"),
-        LEVEL_22("level-22/with-backup", FlushMode.FSYNC, "2027-01-02T20:00:00Z");
+        LEVEL_22("level-22/with-backup", FlushMode.FSYNC, "2027-01-02T23:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -284,7 +284,7 @@ final class GoldenDataDirectoriesTest {
             }
             if (written.isAtLeast(GoldenVersion.LEVEL_22)) {
                 GoldenLevel22Features.assertStoredIn(replica);
-                GoldenLevel22Features.assertHasDelayLevels(replica.replicated());
+                GoldenLevel22Features.assertHasClusterSettings(replica.replicated());
             }
         }
         if (servedVersions().contains(written)) {
@@ -446,7 +446,7 @@ final class GoldenDataDirectoriesTest {
         // Replica 1 was stopped before the cluster settings were stored.
         try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_22, 2)) {
             replica.dumpState();
-            GoldenLevel22Features.assertHasDelayLevels(replica.replicated());
+            GoldenLevel22Features.assertHasClusterSettings(replica.replicated());
         }
     }
 

@@ -25,6 +25,10 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.LoginRule;
+import io.argosy.proto.v1.TokenIssuer;
+import io.argosy.proto.v1.User;
 import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.wire.route.PartitionMap;
 import java.io.IOException;
@@ -44,6 +48,18 @@ record GoldenLevel22Features(GoldenWriter writer, LocalCluster cluster) {
 
     /** {@link GoldenFeatures} stores them with the other cluster settings. */
     static final String DELAY_LEVELS = "2s 3m 4h";
+
+    /** No test can listen at port 0, so brokers never reach this issuer. */
+    static final TokenIssuer ISSUER = TokenIssuer.newBuilder()
+            .setUrl("http://127.0.0.1:0/golden")
+            .addAudiences("argosy")
+            .build();
+
+    static final LoginRule LOGIN_RULE = LoginRule.newBuilder()
+            .setIssuer(ISSUER.getUrl())
+            .setClaim("groups")
+            .setValue("crew")
+            .build();
 
     private static final long CREATE_TIME_MILLIS = 1;
     private static final String TOPIC = "readings";
@@ -127,7 +143,11 @@ record GoldenLevel22Features(GoldenWriter writer, LocalCluster cluster) {
         assertHasAppendTime(replica, topic.topicId());
     }
 
-    static void assertHasDelayLevels(ReplicatedState state) {
+    static void assertHasClusterSettings(ReplicatedState state) throws IOException {
+        var settings = ClusterSettings.parseFrom(
+                state.settings().current().orElseThrow().content());
+        assertThat(settings.getTokenIssuersList()).containsExactly(ISSUER);
+        assertThat(settings.getUsersList()).flatMap(User::getLoginRulesList).containsExactly(LOGIN_RULE);
         assertThat(new ClusterDelayLevels(state.settings()).get().seconds()).containsExactly(2L, 180L, 14_400L);
     }
 
