@@ -209,8 +209,11 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     /** Returns the session with the identity provider that the profile or the environment names. */
     public SavedLogin savedLogin() {
-        String advice = "this command needs a profile with an identity provider: run 'argosy profile create NAME"
-                + " --endpoints HOST:PORT --tls --oidc-issuer URL --oidc-client ID', and select it";
+        String advice = secretFile().or(this::userSecretFile).isPresent()
+                        || option("token-file").isPresent()
+                ? "a secret file or token file is in effect instead of an identity provider; 'argosy profile show' names its source"
+                : "this command needs a profile with an identity provider: run 'argosy profile create NAME"
+                        + " --endpoints HOST:PORT --tls --oidc-issuer URL --oidc-client ID', and select it";
         var settings = new OidcClient.Settings(
                 option("oidc-issuer").orElseThrow(() -> CommandFailure.usage(advice)),
                 option("oidc-client").orElseThrow(() -> CommandFailure.usage(advice)),

@@ -68,6 +68,10 @@ public final class ProfileCommand extends ParentCommand {
         CommandFailure.throwUsageErrorIf(
                 !hasToken && options.containsKey("user") != options.containsKey("user-secret-file"),
                 "--user and --user-secret-file must be used together");
+        CommandFailure.throwUsageErrorIf(
+                hasToken && options.containsKey("secret-file"),
+                "the cluster secret (from " + connection.defaults().valueSourceOf("secret-file")
+                        + ") would take precedence over this profile's token; leave it out");
         if (hasProvider) {
             CommandFailure.throwUsageErrorIf(
                     !options.containsKey("oidc-issuer") || !options.containsKey("oidc-client"),

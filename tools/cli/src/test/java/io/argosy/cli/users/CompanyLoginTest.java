@@ -158,6 +158,17 @@ final class CompanyLoginTest extends ClusterPerClass {
     }
 
     @Test
+    void clusterSecretInTheEnvironmentNeverReplacesALoginUnnoticed() {
+        var environment = new CliEnvironment(
+                Map.of("ARGOSY_SECRET_FILE", cluster.secretFile().toString()),
+                ProfileStore.of(Map.of(), home.toString()));
+
+        Run.in(environment, "login").assertFailed(2, "a secret file or token file is in effect");
+        Run.in(environment, "profile create other --oidc-client=a --oidc-issuer", provider.url())
+                .assertFailed(2, "from ARGOSY_SECRET_FILE");
+    }
+
+    @Test
     void tokenFileWorksAsPeopleSaveIt() throws IOException {
         String token = provider.sign(provider.claims("a").claim("groups", "mq-admins"));
         Path file = home.resolve("token");
