@@ -126,6 +126,10 @@ final class ReplicaWiring {
                         config.registrationHeartbeat(),
                         config.dataDir()));
         TokenVerifier tokens = lifecycle.add("token keys", new TokenVerifier(config.dataDir(), context.clock));
+        metrics.registerGauge(
+                "argosy.token.keys.age.seconds",
+                "Longest time since the keys of a token issuer were fetched; normally below 300, and 0 without an issuer",
+                tokens::oldestKeysAgeSeconds);
         authorizer = new ClientAuthorizer(context.secret, tokens, context.clock, context.nanoClock);
         authorizer.openTo(config.openTo());
         authorizer.watchSettings(state.settings());

@@ -189,6 +189,9 @@ public final class MetricCatalog {
             counter("argosy_fetch_redirects_total", "Redirects of a consumer's queue to a follower"),
             gauge("argosy_fetch_streams", "Open Fetch streams"),
             gauge("argosy_fetch_waiting_bytes", "Bytes of Fetch responses that are waiting for slow clients"),
+            gauge(
+                    "argosy_token_keys_age_seconds",
+                    "Longest time since the keys of a token issuer were fetched; normally below 300, and 0 without an issuer"),
             gauge("argosy_feature_level", "Feature level of the broker group; the same on all its replicas"),
             counter("argosy_deliver_total", "Messages delivered to consumers (leader only)"),
             histogram(

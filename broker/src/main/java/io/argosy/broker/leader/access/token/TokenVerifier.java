@@ -217,6 +217,15 @@ public final class TokenVerifier implements AutoCloseable {
                 .toArray(CompletableFuture[]::new));
     }
 
+    /** Returns the longest time since an issuer's keys were fetched; 0 without an issuer. */
+    public long oldestKeysAgeSeconds() {
+        long now = clock.millis();
+        return trust.issuers.values().stream()
+                .mapToLong(issuer -> (now - issuer.keys.snapshot().fetchedMillis()) / 1_000)
+                .max()
+                .orElse(0);
+    }
+
     public List<IssuerStatus> issuerStatuses() {
         return trust.issuers.values().stream()
                 .map(issuer -> issuer.keys.status())

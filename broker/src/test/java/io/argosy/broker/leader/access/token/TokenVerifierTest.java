@@ -246,6 +246,8 @@ final class TokenVerifierTest {
 
         now = now.plus(Duration.ofHours(23));
         assertThat(outcome(token)).isEqualTo("shop");
+        assertThat(verifier.oldestKeysAgeSeconds())
+                .isEqualTo(Duration.ofHours(23).toSeconds());
         now = now.plus(Duration.ofHours(1));
         assertThat(outcome(token)).contains("cannot be checked now", "HTTP status 503");
         provider.down = false;
