@@ -37,10 +37,14 @@ final class BackgroundProgram implements AutoCloseable {
                 .untilAsserted(assertion);
     }
 
+    String output() throws IOException {
+        return new String(Files.readAllBytes(log), UTF_8);
+    }
+
     /** Returns the values of the complete output lines {@code > LABEL VALUE}. */
     List<String> reported(String label) throws IOException {
         String prefix = "> " + label + " ";
-        String output = new String(Files.readAllBytes(log), UTF_8);
+        String output = output();
         return output.substring(0, output.lastIndexOf('\n') + 1)
                 .lines()
                 .filter(line -> line.startsWith(prefix))

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -191,13 +192,38 @@ final class Browser implements AutoCloseable {
     /** Waits until the script says true. */
     void await(String script) throws Exception {
         long endNanos = System.nanoTime() + TIMEOUT.toNanos();
-        while (!evaluate(script).equals("true")) {
+        while (!isTrue(script)) {
             if (System.nanoTime() - endNanos > 0) {
                 throw new AssertionError(script + " never came true; the page says: "
                         + evaluate("document.body ? document.body.innerText : ''"));
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
+    }
+
+    /** A script that a navigation interrupts is not true yet. */
+    private boolean isTrue(String script) throws Exception {
+        try {
+            return evaluate(script).equals("true");
+        } catch (IllegalStateException e) {
+            if (String.valueOf(e.getMessage()).startsWith("Runtime.evaluate: ")) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** For servers of the test whose CA the browser does not know. */
+    void acceptPrivateCertificates() throws Exception {
+        sendCommand("Security.setIgnoreCertificateErrors", Map.of("ignore", true));
+    }
+
+    void saveScreenshot(String name) throws Exception {
+        String png =
+                sendCommand("Page.captureScreenshot", Map.of()).path("data").asText();
+        Files.write(
+                KafkaPrograms.logDirectory("screenshots").resolve(name + ".png"),
+                Base64.getDecoder().decode(png));
     }
 
     void setWidth(int width) throws Exception {

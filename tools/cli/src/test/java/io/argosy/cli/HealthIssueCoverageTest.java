@@ -337,6 +337,7 @@ final class HealthIssueCoverageTest {
                 HttpServerFactory.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
                 commands,
                 (user, secret) -> commands,
+                Optional.empty(),
                 () -> Instant.ofEpochSecond(60 * cluster.pollCount.get() + 1),
                 new SecureRandom())) {
             await().atMost(TIMEOUT)

@@ -70,10 +70,16 @@ public record ClusterConnectionConfig(
                 endpoints, Optional.empty(), namespace, timeout, secretFile, user, tls, RetryListener.NONE);
     }
 
-    /** Returns a copy that authenticates as the given user instead of with the cluster secret. */
+    /**
+     * Returns a copy that authenticates as the given user instead of with the cluster secret. With a token it has no
+     * client certificate either, because a broker without issuers ignores the token and would use the certificate.
+     */
     public ClusterConnectionConfig asUser(UserCredential credential) {
+        Tls own = credential.token().isEmpty()
+                ? tls
+                : new Tls(tls.enabled, tls.insecure, tls.caFile, Optional.empty(), tls.validationError);
         return new ClusterConnectionConfig(
-                endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), tls, listener);
+                endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), own, listener);
     }
 
     public boolean hasAdminCredentials() {

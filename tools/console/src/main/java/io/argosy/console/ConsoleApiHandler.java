@@ -21,6 +21,7 @@ import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.DescribeBackup;
 import io.argosy.admin.query.DescribeGroup;
 import io.argosy.admin.query.DescribeTopic;
+import io.argosy.admin.query.DescribeUsers;
 import io.argosy.admin.query.FindMessages;
 import io.argosy.admin.query.ListBrokerGroups;
 import io.argosy.admin.query.ListClients;
@@ -35,6 +36,7 @@ import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
 import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.User;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -65,7 +67,8 @@ final class ConsoleApiHandler {
     private static final int DEAD_LETTERS_SHOWN = 8;
 
     /** The pages that are not covered by the cached snapshot and always query the cluster. */
-    private static final Set<String> UNCACHED_PAGES = Set.of("messages", "timers", "transactions", "backup", "clients");
+    private static final Set<String> UNCACHED_PAGES =
+            Set.of("messages", "timers", "transactions", "backup", "clients", "users");
 
     record JsonResponse(int status, ObjectNode body) {
 
@@ -216,6 +219,13 @@ final class ConsoleApiHandler {
                     addIssuesOfPage(response.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
                 }
                 case "clients" -> clients(response, query);
+                case "users" -> {
+                    DescribeUsers.Result users = queryRunner.report(new DescribeUsers());
+                    response.setAll(users.json());
+                    var all = users.settings().getUsersList();
+                    PagedListJson.addPage(
+                            response, all, query, User::getName, Comparator.comparing(User::getName), users::json);
+                }
                 default -> {
                     return JsonResponse.error(404, "unknown API path");
                 }

@@ -4,24 +4,37 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.oidc.BrowserLogin;
+import io.argosy.admin.oidc.LoginTokens;
 import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.console.ConsoleApiHandler.JsonResponse;
+import io.argosy.console.ConsoleLogin.Access;
+import io.argosy.console.LoginSessionStore.Session;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.TokenHolder;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Authenticates console requests: by login session if the cluster has access control, and otherwise by the access
- * token. Only one of the two methods is accepted at a time.
+ * token. Only the session of a company login is valid in both cases.
  */
 final class ConsoleAuthenticator {
 
     private final BooleanSupplier requiresLogin;
     private final AccessTokenAuthenticator tokenAuthenticator;
-    private final ConsoleApiHandler apiHandlerForAccessToken;
+    private final Access tokenAccess;
     private final LoginSessionStore sessions;
     private final ConsoleBackend.UserBackendFactory userBackendFactory;
     private final BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory;
+    private final Optional<CompanyLogin.Context> company;
+    private final PendingLogins pendingLogins;
 
     /**
      * Creates the authenticator.
@@ -36,31 +49,65 @@ final class ConsoleAuthenticator {
             ConsoleApiHandler apiHandlerForAccessToken,
             LoginSessionStore sessions,
             ConsoleBackend.UserBackendFactory userBackendFactory,
-            BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory) {
+            BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory,
+            Optional<CompanyLogin.Context> company,
+            PendingLogins pendingLogins) {
         this.requiresLogin = requiresLogin;
         this.tokenAuthenticator = tokenAuthenticator;
-        this.apiHandlerForAccessToken = apiHandlerForAccessToken;
+        this.tokenAccess = new Access(
+                apiHandlerForAccessToken,
+                DescribeCallerResponse.newBuilder().setSuperuser(true).build());
         this.sessions = sessions;
         this.userBackendFactory = userBackendFactory;
         this.userHandlerFactory = userHandlerFactory;
+        this.company = company;
+        this.pendingLogins = pendingLogins;
     }
 
-    /** Returns the API handler with the sender's permissions, or empty if the request is not authenticated. */
-    Optional<ConsoleApiHandler> authenticate(HttpExchange exchange) {
-        if (requiresLogin.getAsBoolean()) {
-            return sessions.findSession(exchange).map(LoginSessionStore.Session::api);
+    /** Handles the request with the sender's permissions, and adds who the sender is to the response. */
+    JsonResponse withApi(HttpExchange exchange, Function<ConsoleApiHandler, JsonResponse> handler) {
+        Optional<Session> session = findSession(exchange);
+        if (session.isEmpty() && (requiresLogin.getAsBoolean() || !tokenAuthenticator.accepts(exchange))) {
+            return unauthorized();
         }
-        return tokenAuthenticator.accepts(exchange) ? Optional.of(apiHandlerForAccessToken) : Optional.empty();
+        Access access;
+        try {
+            access = session.map(own -> own.login().access()).orElse(tokenAccess);
+        } catch (CommandFailure e) {
+            sessions.endSession(exchange, session.orElseThrow());
+            JsonResponse ended = unauthorized();
+            ended.body().put("cause", e.getMessage());
+            return ended;
+        }
+        JsonResponse response = handler.apply(access.api());
+        response.body().put("superuser", access.caller().getSuperuser());
+        return withPerson(response, access.caller());
+    }
+
+    private Optional<Session> findSession(HttpExchange exchange) {
+        return sessions.findSession(exchange)
+                .filter(session -> requiresLogin.getAsBoolean() || session.login() instanceof CompanyLogin);
+    }
+
+    private static JsonResponse withPerson(JsonResponse response, DescribeCallerResponse caller) {
+        if (caller.hasToken()) {
+            TokenHolder token = caller.getToken();
+            token.getUsersList()
+                    .forEach(response.body().put("person", token.getPerson()).putArray("choices")::add);
+        }
+        return response;
     }
 
     /** Returns the 401 response, which says whether a login or the token is required. */
-    JsonResponse unauthorized() {
+    private JsonResponse unauthorized() {
         boolean user = requiresLogin.getAsBoolean();
         String problem = user
                 ? "login required: access control is enabled"
                 : "the access token is missing or invalid; open the URL that the console printed at startup";
         JsonResponse response = JsonResponse.error(401, problem);
         response.body().put("wants", user ? "user" : "token");
+        company.ifPresent(context -> response.body()
+                .put("companyLoginAt", context.config().redirectUri().toString()));
         return response;
     }
 
@@ -78,7 +125,7 @@ final class ConsoleAuthenticator {
             return JsonResponse.error(400, "a user name and a secret are required");
         }
         ConsoleBackend backend = userBackendFactory.forUser(user, secret);
-        try {
+        return reportingFailure(() -> {
             var caller = backend.queryRunner().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
                 // Reject the login, because the cluster identified the caller as a different user than the one who is
@@ -86,15 +133,75 @@ final class ConsoleAuthenticator {
                 // falls back to the identity in the console's own TLS certificate.
                 return JsonResponse.error(403, "there is no such user");
             }
-        } catch (CommandFailure e) {
-            return JsonResponse.error(e.isPermanent() ? 403 : 503, e.getMessage());
-        }
-        LoginSessionStore.Session session = sessions.startSession(exchange, userHandlerFactory.apply(user, backend));
+            return startSession(exchange, new Access(userHandlerFactory.apply(user, backend), caller));
+        });
+    }
+
+    /** The response has the provider's login page, and the key with which this browser tab finishes the login. */
+    JsonResponse startCompanyLogin(HttpExchange exchange, JsonNode request) {
+        return withCompany(exchange, context -> {
+            var login = new BrowserLogin(
+                    context.config().provider(), context.config().redirectUri());
+            String page = login.loginPage(request.path("asksAgain").asBoolean()).toString();
+            return new JsonResponse(
+                    200, JsonDocuments.newObject().put("url", page).put("pending", pendingLogins.add(login)));
+        });
+    }
+
+    /** The request has the key of the pending login, and the query with which the provider has sent the browser back. */
+    JsonResponse finishCompanyLogin(HttpExchange exchange, JsonNode request) {
+        return withCompany(exchange, context -> {
+            Map<String, String> query = new HashMap<>();
+            request.path("query")
+                    .properties()
+                    .forEach(each -> query.put(each.getKey(), each.getValue().asText()));
+            LoginTokens tokens =
+                    pendingLogins.take(request.path("pending").asText()).finish(query);
+            var login = new CompanyLogin(context, tokens);
+            DescribeCallerResponse caller = login.access().caller();
+            return withPerson(startSession(exchange, login), caller);
+        });
+    }
+
+    /** Requires the console's header for the same reason as {@link #logIn}. */
+    private JsonResponse withCompany(HttpExchange exchange, Function<CompanyLogin.Context, JsonResponse> step) {
+        return company.isEmpty() || AccessTokenAuthenticator.header(exchange).isEmpty()
+                ? unauthorized()
+                : reportingFailure(() -> step.apply(company.orElseThrow()));
+    }
+
+    private JsonResponse startSession(HttpExchange exchange, ConsoleLogin login) {
+        Session session = sessions.startSession(exchange, login);
         return new JsonResponse(200, JsonDocuments.newObject().put("key", session.csrfToken()));
     }
 
+    JsonResponse switchUser(HttpExchange exchange, JsonNode request) {
+        return withSession(
+                exchange,
+                session -> session.login().switchUser(request.path("user").asText()));
+    }
+
     JsonResponse logOut(HttpExchange exchange) {
-        sessions.findSession(exchange).ifPresent(session -> sessions.endSession(exchange, session));
-        return new JsonResponse(200, JsonDocuments.newObject());
+        return withSession(exchange, session -> {
+            sessions.endSession(exchange, session);
+            session.login().logOut();
+        });
+    }
+
+    private JsonResponse withSession(HttpExchange exchange, Consumer<Session> action) {
+        return findSession(exchange)
+                .map(session -> reportingFailure(() -> {
+                    action.accept(session);
+                    return new JsonResponse(200, JsonDocuments.newObject());
+                }))
+                .orElseGet(this::unauthorized);
+    }
+
+    private static JsonResponse reportingFailure(Supplier<JsonResponse> step) {
+        try {
+            return step.get();
+        } catch (CommandFailure e) {
+            return JsonResponse.error(e.isPermanent() ? 403 : 503, e.getMessage());
+        }
     }
 }

@@ -33,7 +33,7 @@ final class LoginSessionStore {
      * @param id the value of the cookie
      * @param csrfToken the value that the pages send in a header
      */
-    record Session(String id, String csrfToken, ConsoleApiHandler api, long startMillis) {}
+    record Session(String id, String csrfToken, ConsoleLogin login, long startMillis) {}
 
     private record SessionEntry(Session session, long lastUsedMillis) {
         boolean isExpired(long nowMillis) {
@@ -55,10 +55,11 @@ final class LoginSessionStore {
     }
 
     /** Starts a session for an authenticated user, and sets the cookie in the response. */
-    Session startSession(HttpExchange exchange, ConsoleApiHandler api) {
+    Session startSession(HttpExchange exchange, ConsoleLogin login) {
         long nowMillis = clock.millis();
         sessionsById.values().removeIf(seen -> seen.isExpired(nowMillis));
-        Session session = new Session(randomHex(random, SECRET_BYTES), randomHex(random, SECRET_BYTES), api, nowMillis);
+        Session session =
+                new Session(randomHex(random, SECRET_BYTES), randomHex(random, SECRET_BYTES), login, nowMillis);
         sessionsById.put(session.id, new SessionEntry(session, nowMillis));
         setCookie(exchange, session.id, LIFETIME_MAX.toSeconds());
         return session;

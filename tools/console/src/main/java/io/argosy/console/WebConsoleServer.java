@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
@@ -67,22 +68,27 @@ public final class WebConsoleServer implements AutoCloseable {
             HttpServer http,
             ConsoleBackend backend,
             ConsoleBackend.UserBackendFactory users,
+            Optional<CompanyLoginConfig> company,
             InstantSource clock,
             RandomGenerator random) {
         this.http = http;
         this.poller = new ClusterPoller(backend.queryRunner(), clock, POLL_INTERVAL);
         this.tokenAuthenticator = new AccessTokenAuthenticator(random);
         this.changeRunner = new BackgroundChangeRunner(CHANGE_TIMEOUT);
+        BiFunction<String, ConsoleBackend, ConsoleApiHandler> handlers = (user, own) -> {
+            var visible = new UserSnapshotFilter(poller, own.queryRunner(), System::nanoTime);
+            return new ConsoleApiHandler(poller, visible, own, user, changeRunner, clock);
+        };
         this.auth = new ConsoleAuthenticator(
                 poller::requiresLogin,
                 tokenAuthenticator,
                 new ConsoleApiHandler(poller, poller::snapshot, backend, "", changeRunner, clock),
                 new LoginSessionStore(clock, random, http.getAddress().getPort()),
                 users,
-                (user, own) -> {
-                    var visible = new UserSnapshotFilter(poller, own.queryRunner(), System::nanoTime);
-                    return new ConsoleApiHandler(poller, visible, own, user, changeRunner, clock);
-                });
+                handlers,
+                company.map(config -> new CompanyLogin.Context(
+                        config, handlers, () -> poller.snapshot().clusterDown(), clock)),
+                new PendingLogins(clock, random));
     }
 
     /**
@@ -91,15 +97,17 @@ public final class WebConsoleServer implements AutoCloseable {
      * @param http a bound server that has not been started; the console takes ownership of it and its executor
      * @param backend the console's own, unrestricted access to the cluster
      * @param users creates the backends of logged-in users while access control is enabled
+     * @param company enables the login through an identity provider
      * @param random the source of the access token and session secrets
      */
     public static WebConsoleServer start(
             HttpServer http,
             ConsoleBackend backend,
             ConsoleBackend.UserBackendFactory users,
+            Optional<CompanyLoginConfig> company,
             InstantSource clock,
             RandomGenerator random) {
-        WebConsoleServer console = new WebConsoleServer(http, backend, users, clock, random);
+        WebConsoleServer console = new WebConsoleServer(http, backend, users, company, clock, random);
         http.createContext("/", console::serve);
         console.poller.start();
         http.start();
@@ -169,20 +177,19 @@ public final class WebConsoleServer implements AutoCloseable {
 
     private JsonResponse handleApiRequest(HttpExchange exchange, String path, Map<String, String> query)
             throws IOException {
-        boolean isChange = exchange.getRequestMethod().equals("POST");
-        if (isChange && path.equals("login")) {
-            return withJsonBody(exchange, request -> auth.logIn(exchange, request));
+        if (!exchange.getRequestMethod().equals("POST")) {
+            return auth.withApi(exchange, api -> api.handleRead(path, query));
         }
-        Optional<ConsoleApiHandler> api = auth.authenticate(exchange);
-        if (api.isEmpty()) {
-            return auth.unauthorized();
-        }
-        if (isChange && path.equals("logout")) {
-            return auth.logOut(exchange);
-        }
-        return isChange
-                ? withJsonBody(exchange, request -> api.get().handleChange(path, request))
-                : api.get().handleRead(path, query);
+        // The paths have no slash, because the session cookie applies only to the directory of the request that sets
+        // it.
+        return withJsonBody(exchange, request -> switch (path) {
+            case "login" -> auth.logIn(exchange, request);
+            case "start-company-login" -> auth.startCompanyLogin(exchange, request);
+            case "finish-company-login" -> auth.finishCompanyLogin(exchange, request);
+            case "user" -> auth.switchUser(exchange, request);
+            case "logout" -> auth.logOut(exchange);
+            default -> auth.withApi(exchange, api -> api.handleChange(path, request));
+        });
     }
 
     private static JsonResponse withJsonBody(HttpExchange exchange, Function<JsonNode, JsonResponse> response)

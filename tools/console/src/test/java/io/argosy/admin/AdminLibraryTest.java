@@ -26,7 +26,8 @@ final class AdminLibraryTest {
         "admin/health, admin.health admin admin.format",
         "admin/query, admin.query admin.health admin admin.format",
         "admin/change, admin.change admin.query admin.health admin admin.format",
-        "console, console admin.change admin.query admin.health admin admin.format"
+        "admin/oidc, admin.oidc admin",
+        "console, console admin.oidc admin.change admin.query admin.health admin admin.format"
     })
     void packageUsesOnlyThePackagesBelowItAndNeverPicocli(String directory, String allowed) throws IOException {
         Set<String> used = new TreeSet<>();

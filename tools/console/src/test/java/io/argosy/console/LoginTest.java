@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
@@ -70,7 +71,12 @@ class LoginTest {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setExecutor(Executors.newCachedThreadPool());
         console = WebConsoleServer.start(
-                server, backendFor("", "right"), this::backendFor, () -> now, RandomGenerator.of("L64X128MixRandom"));
+                server,
+                backendFor("", "right"),
+                this::backendFor,
+                Optional.empty(),
+                () -> now,
+                RandomGenerator.of("L64X128MixRandom"));
         token = console.address("127.0.0.1").replaceFirst(".*token=", "");
         await().until(() -> requiredCredential().equals("user"));
     }

@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -94,6 +95,7 @@ class WebConsoleServerTest {
                 server,
                 ScriptedCluster.backend(this::respond),
                 (user, secret) -> ScriptedCluster.backend(this::respond),
+                Optional.empty(),
                 InstantSource.system(),
                 RandomGenerator.of("L64X128MixRandom"));
         URI entrance = URI.create(console.address("127.0.0.1"));
@@ -150,7 +152,7 @@ class WebConsoleServerTest {
             }
         }
 
-        assertThat(seen).contains(URI.create("/tools/argosy/session.js"), URI.create("/tools/argosy/api/login"));
+        assertThat(seen).contains(URI.create("/tools/argosy/session.js"), URI.create("/tools/argosy/api/"));
         assertThat(json(get("/tools/argosy/api/groups")).path("all").asInt()).isPositive();
         assertThat(get("/tools/argosy?token=1").headers().firstValue("location"))
                 .hasValue("./argosy/?token=1");

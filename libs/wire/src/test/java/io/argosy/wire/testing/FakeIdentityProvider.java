@@ -40,6 +40,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 
 /**
  * An OpenID Connect provider on loopback that signs its own tokens. It serves discovery, keys, and the code, device and
@@ -66,7 +67,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
     /** While true, every request gets the status 503. */
     public volatile boolean down;
 
-    /** The name of the person who logs in, in the group mq-admins. */
+    /** The name of the person who logs in. */
     public volatile String person = "anna";
 
     /** The value of expires_in. The tokens themselves are valid for an hour. */
@@ -74,6 +75,12 @@ public final class FakeIdentityProvider implements AutoCloseable {
 
     /** The error for the next poll of the device flow; empty once the login is approved. */
     public volatile String deviceError = "";
+
+    /** Turns the claims of a valid ID token into the token that is issued. */
+    public volatile Function<JWTClaimsSet.Builder, String> idTokenSigner = this::sign;
+
+    /** The groups of the person who logs in. */
+    public volatile List<String> groups = List.of("mq-admins");
 
     private final HttpServer server;
     private final Map<String, Map<String, String>> requestsByCode = new ConcurrentHashMap<>();
@@ -244,7 +251,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
         validRefreshTokens.add(refreshToken);
         String accessToken = sign(claims("id-of-" + person)
                 .claim("email", person + "@example.com")
-                .claim("groups", List.of("mq-admins")));
+                .claim("groups", groups));
         Map<String, Object> response = new HashMap<>(Map.of(
                 "access_token",
                 accessToken,
@@ -256,12 +263,12 @@ public final class FakeIdentityProvider implements AutoCloseable {
                 reportedLifetime.toSeconds()));
         issuedTokens.addAll(List.of(accessToken, refreshToken));
         if (request != null) {
-            response.put(
-                    "id_token",
-                    sign(claims("id-of-" + person)
-                            .audience(request.get("client_id"))
-                            .issueTime(new Date())
-                            .claim("nonce", request.get("nonce"))));
+            String idToken = idTokenSigner.apply(claims("id-of-" + person)
+                    .audience(request.get("client_id"))
+                    .issueTime(new Date())
+                    .claim("nonce", request.get("nonce")));
+            response.put("id_token", idToken);
+            issuedTokens.add(idToken);
         }
         respond(exchange, 200, response);
     }

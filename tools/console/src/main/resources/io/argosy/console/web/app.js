@@ -4,7 +4,7 @@ import { get } from './api.js';
 import { L, fill, h, lang, name, s, setPreference, theme, zone } from './components.js';
 import { CLUSTER_CHANGED } from './dialog.js';
 import { routes } from './layout.js';
-import { currentRoute, link, menuLabel, navList, userPanel } from './navigation.js';
+import { currentRoute, link, menuLabel, navList, personPanel, userPanel } from './navigation.js';
 import { startSession } from './session.js';
 import './backup.js';
 import './messages.js';
@@ -96,7 +96,7 @@ function frame(page) {
   } }, menuLabel());
   return [
     h('a.skip', { href: '#main', onclick: event => { event.preventDefault(); document.querySelector('main').focus(); } }, L('Skip to content', '跳到正文')),
-    h('header.top', {}, h('a.home', { href: '#/' }, logo(), h('b', {}, 'Argosy')), search(), menu),
+    h('header.top', {}, h('a.home', { href: '#/' }, logo(), h('b', {}, 'Argosy')), search(), personPanel(), menu),
     nav,
     h('main', { id: 'main', tabindex: '-1' }),
     h('footer', {}, h('span', {}, L(`Times are in the browser time zone: ${zone()}. Press / to search, and ↑ or ↓ to move through a list.`, `时间按本浏览器的时区显示：${zone()}。/ 搜索，↑ ↓ 浏览列表。`))),
@@ -128,6 +128,7 @@ async function refresh(focus) {
   const shown = document.querySelector('main'), title = shown.querySelector('h1');
   document.title = `${title ? title.textContent : ''} · Argosy`;
   morph(document.querySelector('nav ul'), navList(page));
+  morph(document.querySelector('.person'), personPanel());
   morph(document.querySelector('.menu > span'), menuLabel());
   if (focus) document.querySelector('main').focus({ preventScroll: true });
   // Searching the log is expensive, so the messages page does not refresh by default.
@@ -161,4 +162,5 @@ addEventListener('keydown', event => {
   }
 });
 addEventListener(CLUSTER_CHANGED, () => refresh());
+applyPreferences();
 startSession(draw);

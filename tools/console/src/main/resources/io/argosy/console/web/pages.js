@@ -570,3 +570,26 @@ routes.clients = (resource, query) => page('clients', query, L('Clients', '客�
     a.items.map(c => [[name(c.name), h('small.below', {}, origin(c))], c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('timed out', '突然失联') : L('disconnected', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), clientRole(c), rate(c.leftAt || c.type === 'producer' ? 0 : c.takenPerSecond), clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
   a.all > a.items.length && listing('clients', query, a).pager(),
 ]);
+
+// ---------------------------------------------------------------- users
+
+const lines = texts => (texts.length ? texts.map(text => h('code.line', {}, h('bdi', {}, text))) : noValue());
+const permissions = holder => lines(holder.grants.map(g => `${g.action} ${g.resource}`));
+const loginRules = (u, issuers) => (issuers.length > 1 && u.loginRules.length ? u.loginRules.map(r => [lines([r.rule]), h('small.line', {}, h('bdi', {}, r.issuer))]) : lines(u.loginRules.map(r => r.rule)));
+const accessText = mode => (mode === 'on' ? L('Access control is on.', '访问控制已开启。') : mode === 'log' ? L('Access control only logs missing permissions.', '访问控制只记录缺少的权限。') : L('Access control is off.', '访问控制已关闭。'));
+
+routes.users = (resource, query) => page('users', query, L('Users', '用户'), ['argosy', 'user', 'list'], a => {
+  const list = listing('users', query, a, L('Filter by name', '名称包含'));
+  return [
+    pageHeader({ title: L('Users', '用户'), cli: ['argosy', 'user', 'list'], sentence: accessText(a.access), more: L('Only superusers see this page. To change users and permissions, use the CLI.', '只有超级用户能查看本页。请用命令行修改用户和权限。') }),
+    (a.all > 0 || query.has('find')) && [list.tools([]),
+      a.items.length > 0 && section(null, 12, table([{ en: 'User', zh: '用户', wide: true }, { en: 'State', zh: '状态' }, { en: 'Secret', zh: '密钥' }, { en: 'Login rules', zh: '登录规则', wide: true }, { en: 'Permissions', zh: '权限', wide: true }],
+        a.items.map(u => [name(u.name), u.disabled ? state('rest', L('disabled', '已禁用')) : state('well', L('enabled', '已启用')), u.hasSecret ? L('set', '已设置') : noValue(), loginRules(u, a.issuers),
+          u.superuser ? b(L('all (superuser)', '全部（超级用户）')) : permissions(u)]), L('Users', '用户'))), list.pager()],
+    a.grants.length > 0 && section(L('Permissions of every user', '所有用户都有的权限'), 12, permissions(a)),
+    section(L('Token issuers', '令牌签发方'), 12, a.issuers.length
+      ? table([{ en: 'Issuer', zh: '签发方', long: true }, { en: 'Audiences', zh: '受众', wide: true }, { en: 'Trusted CAs', zh: '信任的 CA' }],
+        a.issuers.map(i => [lines([i.url]), lines(i.audiences), i.privateCa ? L('private', '私有') : L('default', '默认')]), L('Token issuers', '令牌签发方'))
+      : h('p', {}, L('The cluster accepts no tokens.', '集群不接受令牌。')), command('argosy', 'cluster', 'oidc', 'list')),
+  ];
+});

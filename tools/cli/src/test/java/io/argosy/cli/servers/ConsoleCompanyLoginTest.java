@@ -1,0 +1,447 @@
+package io.argosy.cli.servers;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.UserCredential;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.oidc.OidcClient;
+import io.argosy.cli.ClusterPerClass;
+import io.argosy.cli.Run;
+import io.argosy.console.CompanyLoginConfig;
+import io.argosy.console.ConsoleBackend;
+import io.argosy.console.WebConsoleServer;
+import io.argosy.server.ops.HttpServerFactory;
+import io.argosy.wire.testing.Background;
+import io.argosy.wire.testing.FakeIdentityProvider;
+import io.argosy.wire.tls.PemFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The console's company login over HTTP, with a real broker. The links are bugs that other consoles have had. */
+class ConsoleCompanyLoginTest extends ClusterPerClass {
+
+    private static final String PUBLIC_URL = "https://tools.example/argosy";
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final Queue<String> responses = new ConcurrentLinkedQueue<>();
+    private volatile Instant now = Instant.EPOCH;
+    private String secret = "";
+
+    @AutoClose
+    private FakeIdentityProvider provider;
+
+    private WebConsoleServer console;
+
+    @BeforeAll
+    void createUsers() throws IOException {
+        provider = new FakeIdentityProvider();
+        runOk("cluster oidc add", provider.url(), "--audience", FakeIdentityProvider.AUDIENCE);
+        runOk("user create ops --superuser --login groups=mq-admins");
+        runOk("user create viewer --login groups=readers");
+        secret = runOk("user create clerk -o json").text("secret");
+        runOk("acl grant viewer describe topic:orders");
+        runOk("topic create orders");
+        runOk("topic create salaries");
+        runOk("cluster access on --yes");
+    }
+
+    @BeforeEach
+    void startConsole() throws IOException {
+        provider.down = false;
+        provider.groups = List.of("mq-admins");
+        provider.idTokenSigner = provider::sign;
+        provider.discoveryOverrides.clear();
+        provider.validRefreshTokens.clear();
+        ClusterConnectionConfig own = ClusterConnectionConfig.local(cluster.endpoints(), cluster.secretFile());
+        var settings = new OidcClient.Settings(
+                provider.url(), "argosy-console", Optional.empty(), "", OidcClient.SCOPE_DEFAULT);
+        console = WebConsoleServer.start(
+                HttpServerFactory.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
+                ConsoleBackend.of(own),
+                (user, key) -> ConsoleBackend.of(own.asUser(new UserCredential(user, key))),
+                Optional.of(new CompanyLoginConfig(
+                        new OidcClient(settings, () -> now),
+                        PUBLIC_URL,
+                        credential -> ConsoleBackend.of(own.asUser(credential)))),
+                () -> now,
+                new SecureRandom());
+        await().until(() -> new Tab().get("overview").path("wants").asText().equals("user"));
+    }
+
+    @AfterEach
+    void noResponseHasHadAToken() {
+        console.close();
+        String all = String.join("\n", responses);
+        assertThat(provider.issuedTokens).noneMatch(all::contains);
+        responses.clear();
+    }
+
+    /** https://github.com/tchiotludo/akhq/issues/1666 and https://github.com/tchiotludo/akhq/issues/1485 */
+    @Test
+    void redirectUriIsThePublicUrlWhateverTheRequestSays() throws Exception {
+        assertThat(queryOf(new Tab().start().path("url").asText()))
+                .containsEntry("redirect_uri", PUBLIC_URL + "/")
+                .containsEntry("code_challenge_method", "S256")
+                .containsKeys("state", "nonce")
+                .doesNotContainKey("prompt");
+    }
+
+    /** https://github.com/tchiotludo/akhq/issues/2383 */
+    @Test
+    void personWithManyGroupsGetsASmallCookie() throws Exception {
+        provider.groups = Stream.concat(
+                        Stream.of("mq-admins"), IntStream.range(0, 400).mapToObj(i -> "department-" + i))
+                .toList();
+
+        Tab tab = loggedIn();
+
+        assertThat(tab.cookie).hasSizeLessThan(100);
+        assertThat(tab.get("topics").path("person").asText()).isEqualTo("anna@example.com");
+    }
+
+    @Test
+    void invalidIdTokensAreRejected() throws Exception {
+        Map<String, Function<JWTClaimsSet.Builder, String>> signersByCause = Map.of(
+                "Expired", claims -> provider.sign(claims.expirationTime(Date.from(Instant.EPOCH))),
+                "Signed ID token expected", claims -> new PlainJWT(claims.build()).serialize(),
+                "no matching key", claims -> FakeIdentityProvider.sign(claims, FakeIdentityProvider.newKey()),
+                "issuer", claims -> provider.sign(claims.issuer(provider.url() + "/")),
+                "audience", claims -> provider.sign(claims.audience("another-application")),
+                "nonce", claims -> provider.sign(claims.claim("nonce", "of-another-login")),
+                "cannot be read", claims -> "not-a-token");
+
+        for (var signer : signersByCause.entrySet()) {
+            provider.idTokenSigner = signer.getValue();
+            Tab tab = new Tab();
+
+            assertThat(tab.logIn().path("error").asText()).contains("ID token", signer.getKey());
+            assertThat(tab.cookie).isEmpty();
+        }
+    }
+
+    /** https://github.com/grafana/grafana/issues/7996 */
+    @Test
+    void loginsInTwoTabsAreIndependentAndEachWorksOnce() throws Exception {
+        Tab first = new Tab();
+        Tab second = new Tab();
+        JsonNode firstStart = first.start();
+        JsonNode secondStart = second.start();
+        Map<String, String> response = approve(firstStart);
+
+        assertThat(first.finish(firstStart, response).has("key")).isTrue();
+        assertThat(second.finish(secondStart, approve(secondStart)).has("key")).isTrue();
+        assertThat(first.finish(firstStart, response).path("error").asText()).contains("log in again");
+    }
+
+    @Test
+    void responseOfAnotherLoginAndALateResponseAreRejected() throws Exception {
+        Tab tab = new Tab();
+        assertThat(tab.finish(tab.start(), approve(new Tab().start())).toString())
+                .contains("belongs to another login");
+
+        JsonNode started = tab.start();
+        now = now.plus(Duration.ofMinutes(31));
+        assertThat(tab.finish(started, approve(started)).toString()).contains("has expired");
+        assertThat(tab.cookie).isEmpty();
+    }
+
+    /** https://github.com/tchiotludo/akhq/issues/607 */
+    @Test
+    void rejectionByTheProviderOrTheBrokerHasACause() throws Exception {
+        Tab tab = new Tab();
+        JsonNode started = tab.start();
+        String state = approve(started).getOrDefault("state", "");
+        assertThat(tab.finish(started, Map.of("state", state, "error", "access_denied", "error_description", "no"))
+                        .toString())
+                .contains("access_denied (no)");
+
+        provider.groups = List.of("guests");
+        assertThat(tab.logIn().path("error").asText()).contains("anna@example.com", "rule");
+        assertThat(tab.cookie).isEmpty();
+    }
+
+    @Test
+    void loginPageThatIsNotHttpsIsRejected() throws Exception {
+        provider.discoveryOverrides.put("authorization_endpoint", "http://sso.example/authorize");
+
+        assertThat(new Tab().start().path("error").asText()).contains("must be an https:// URL");
+    }
+
+    /** https://github.com/argoproj/argo-cd/issues/12833 */
+    @Test
+    void loginWorksAfterAKeyRotation() throws Exception {
+        loggedIn();
+        provider.rotateKey();
+
+        assertThat(loggedIn().get("topics").path("user").asText()).isEqualTo("ops");
+    }
+
+    /** https://github.com/grafana/grafana/issues/31360 */
+    @Test
+    void concurrentRequestsRenewTheTokensOnce() throws Exception {
+        Tab tab = loggedIn();
+        int issued = provider.issuedTokens.size();
+        advanceToRenewal(tab);
+
+        List<CompletableFuture<JsonNode>> pages = IntStream.range(0, 8)
+                .mapToObj(i -> CompletableFuture.supplyAsync(() -> tab.get("topics"), Background.THREADS))
+                .toList();
+
+        assertThat(pages)
+                .allSatisfy(
+                        page -> assertThat(page.join().path("user").asText()).isEqualTo("ops"));
+        assertThat(provider.issuedTokens).hasSize(issued + 2);
+    }
+
+    /** https://github.com/argoproj/argo-cd/issues/18131 */
+    @Test
+    void sessionEndsWithACauseWhenTheProviderEndsIt() throws Exception {
+        Tab tab = loggedIn();
+        provider.validRefreshTokens.clear();
+        advanceToRenewal(tab);
+
+        assertThat(tab.get("topics").path("cause").asText()).contains("Session not active");
+        assertThat(tab.logIn().has("key")).isTrue();
+    }
+
+    @Test
+    void removedRuleEndsTheSessionAlthoughPagesAreCached() throws Exception {
+        runOk("user create temp --superuser --login groups=temps");
+        provider.groups = List.of("temps");
+        Tab tab = loggedIn();
+        assertThat(tab.topics()).contains("salaries");
+
+        runOk("user alter temp --remove-login groups=temps");
+
+        JsonNode ended = tab.get("topics");
+        assertThat(ended.has("items")).isFalse();
+        assertThat(ended.path("cause").asText()).contains("rule");
+    }
+
+    @Test
+    void outageOfTheProviderSparesSecretsAndValidTokens() throws Exception {
+        provider.down = true;
+        assertThat(new Tab().start().path("error").asText()).contains("cannot reach", "503");
+        assertThat(new Tab()
+                        .post("login", Map.of("user", "clerk", "secret", secret))
+                        .has("key"))
+                .isTrue();
+
+        provider.down = false;
+        Tab tab = loggedIn();
+        provider.down = true;
+        advanceToRenewal(tab);
+        assertThat(tab.topics()).contains("orders");
+
+        now = now.plus(Duration.ofMinutes(15));
+        assertThat(tab.get("topics").path("cause").asText()).contains("cannot reach");
+    }
+
+    /** https://github.com/tchiotludo/akhq/issues/1485 and https://github.com/kafbat/kafka-ui/issues/1470 */
+    @Test
+    void logoutEndsTheSessionAndRevokesItsRefreshToken() throws Exception {
+        Tab tab = loggedIn();
+        String cookie = tab.cookie;
+
+        tab.post("logout", Map.of());
+
+        tab.cookie = cookie;
+        assertThat(tab.get("topics").has("wants")).isTrue();
+        assertThat(provider.validRefreshTokens).isEmpty();
+        assertThat(tab.post("start-company-login", Map.of("asksAgain", true)).toString())
+                .contains("prompt=login");
+        assertThat(tab.logIn().has("key")).isTrue();
+    }
+
+    @Test
+    void personChoosesAmongTheMatchingUsersAndOnlyASuperuserSeesUsers() throws Exception {
+        provider.groups = List.of("mq-admins", "readers");
+        Tab tab = loggedIn();
+        assertThat(tab.get("topics").path("choices")).hasToString("[\"ops\",\"viewer\"]");
+        assertThat(tab.topics()).contains("salaries");
+        assertThat(tab.get("users").toString())
+                .contains("groups=readers", "topic:orders", provider.url())
+                .doesNotContain(secret, "secrets");
+
+        assertThat(tab.post("user", Map.of("user", "clerk")).has("error")).isTrue();
+        assertThat(tab.post("user", Map.of("user", "viewer"))).isEmpty();
+
+        assertThat(tab.topics()).containsExactly("orders");
+        assertThat(tab.get("users").toString()).contains("\"refused\":true").doesNotContain("clerk");
+    }
+
+    @Test
+    void personHasOnlyTheUsersPermissionsWhileAccessControlIsOff() throws Exception {
+        runOk("cluster access off --yes");
+        try {
+            await().until(() -> new Tab().get("overview").path("wants").asText().equals("token"));
+            provider.groups = List.of("readers");
+            Tab tab = loggedIn();
+
+            assertThat(tab.topics()).containsExactly("orders");
+            assertThat(tab.post("run", Map.of("words", List.of("topic", "create", "mine")))
+                            .path("err")
+                            .asText())
+                    .contains("viewer");
+        } finally {
+            runOk("cluster access on --yes");
+        }
+    }
+
+    @Test
+    void tokenReplacesTheClusterSecretAndTheConsolesCertificate() {
+        var certificate = new PemFiles(Path.of("console.pem"), Path.of("console.key"));
+        var own = new ClusterConnectionConfig(
+                cluster.endpoints(),
+                Optional.empty(),
+                "",
+                Duration.ZERO,
+                Optional.of(cluster.secretFile()),
+                Optional::empty,
+                new ClusterConnectionConfig.Tls(
+                        true, false, Optional.empty(), Optional.of(certificate), Optional.empty()),
+                ClusterConnectionConfig.RetryListener.NONE);
+
+        ClusterConnectionConfig person = own.asUser(UserCredential.ofToken("ops", () -> "token"));
+
+        assertThat(person.secretFile()).isEmpty();
+        assertThat(person.tls().certificate()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--oidc-scope openid, needs all of",
+        "--public-url https://a.example, needs all of",
+        "PROVIDER --public-url http://a.example, invalid --public-url",
+        "PROVIDER --public-url https://a.example --oidc-scope email, must include openid",
+        "PROVIDER --public-url https://a.example --oidc-ca FILE, CA file",
+        "PROVIDER --public-url https://a.example --oidc-client-secret-file FILE.missing, cannot read"
+    })
+    void optionThatCannotTakeEffectIsRejected(String options, String error) throws IOException {
+        Path file = Files.writeString(directory.resolve("text"), "no certificate");
+        String all = options.replace("PROVIDER", "--oidc-client c --oidc-issuer " + provider.url())
+                .replace("FILE", file.toString());
+
+        Run.asOperator(cluster, "console --port 0 " + all).assertFailed(2, error);
+    }
+
+    /** Tokens are valid for an hour. The request in between keeps the session from becoming idle. */
+    private void advanceToRenewal(Tab tab) {
+        now = now.plus(Duration.ofMinutes(25));
+        tab.get("topics");
+        now = now.plus(Duration.ofMinutes(25));
+    }
+
+    private Tab loggedIn() throws Exception {
+        Tab tab = new Tab();
+        JsonNode response = tab.logIn();
+        assertThat(response.has("key")).as("%s", response).isTrue();
+        return tab;
+    }
+
+    /** Opens the provider's login page, and returns the query with which it redirects. */
+    private Map<String, String> approve(JsonNode started) throws Exception {
+        var request = HttpRequest.newBuilder(URI.create(started.path("url").asText()));
+        return queryOf(http.send(request.build(), BodyHandlers.discarding())
+                .headers()
+                .firstValue("location")
+                .orElseThrow());
+    }
+
+    private static Map<String, String> queryOf(String url) {
+        Map<String, String> query = new HashMap<>();
+        for (String pair : URI.create(url).getRawQuery().split("&", -1)) {
+            String[] parts = pair.split("=", 2);
+            query.put(parts[0], URLDecoder.decode(parts[1], UTF_8));
+        }
+        return query;
+    }
+
+    /** Sends requests as the console's scripts do, through a proxy that reports another host. */
+    private final class Tab {
+        volatile String cookie = "";
+        volatile String key = "login";
+
+        JsonNode start() throws IOException {
+            return post("start-company-login", Map.of());
+        }
+
+        JsonNode finish(JsonNode started, Map<String, String> query) throws IOException {
+            return post("finish-company-login", Map.of("pending", started.path("pending"), "query", query));
+        }
+
+        JsonNode logIn() throws Exception {
+            JsonNode started = start();
+            return finish(started, approve(started));
+        }
+
+        List<String> topics() {
+            return await().until(() -> get("topics").path("items").findValuesAsText("name"), names -> !names.isEmpty());
+        }
+
+        JsonNode get(String path) {
+            return send(path, HttpRequest.newBuilder());
+        }
+
+        JsonNode post(String path, Map<String, ?> body) throws IOException {
+            String json = JsonDocuments.MAPPER.writeValueAsString(body);
+            return send(path, HttpRequest.newBuilder().POST(BodyPublishers.ofString(json)));
+        }
+
+        private JsonNode send(String path, HttpRequest.Builder request) {
+            request.uri(URI.create("http://127.0.0.1:" + console.port() + "/other/api/" + path))
+                    .headers("X-Argosy-Console", key, "Cookie", cookie, "X-Forwarded-Host", "other.example");
+            HttpResponse<String> response =
+                    http.sendAsync(request.build(), BodyHandlers.ofString()).join();
+            responses.add(response.headers().map() + response.body());
+            response.headers().firstValue("set-cookie").ifPresent(set -> cookie = set.replaceFirst(";.*", ""));
+            try {
+                JsonNode json = JsonDocuments.MAPPER.readTree(response.body());
+                if (json.has("key")) {
+                    key = json.path("key").asText();
+                }
+                return json;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}
