@@ -68,13 +68,14 @@ final class BenchmarkDocsGenerator {
             Path readme = root.resolve(language.selectTranslation("README.md", "README_zh.md"));
             Path page = root.resolve(
                     language.selectTranslation("docs/reference/benchmarks.md", "docs/zh/reference/benchmarks.md"));
-            pages.put(readme, replaceGenerated(readme, tables.formatReadmeTable()));
+            String summary = replaceGenerated(readme, tables.formatReadmeTable());
             String text = replaceGenerated(page, tables.formatBenchmarkTable());
             if (Files.exists(root.resolve(HOSTS_RESULTS_FILE))) {
-                String table =
-                        HostsTables.read(root.resolve(HOSTS_RESULTS_FILE)).formatTable(language);
-                text = replaceGenerated(page, text, "bench-hosts.sh", table);
+                HostsTables hosts = HostsTables.read(root.resolve(HOSTS_RESULTS_FILE));
+                summary = replaceGenerated(readme, summary, "bench-hosts.sh", hosts.formatReadmeTable(language));
+                text = replaceGenerated(page, text, "bench-hosts.sh", hosts.formatTable(language));
             }
+            pages.put(readme, summary);
             pages.put(page, text);
             if (Files.exists(root.resolve(FAILOVER_RESULTS_FILE))) {
                 List<JsonNode> lines = FailoverTables.read(root.resolve(FAILOVER_RESULTS_FILE));

@@ -53,6 +53,32 @@ record HostsTables(Map<List<String>, List<JsonNode>> rows) {
         return text.toString();
     }
 
+    /** Returns the rows that compare one and three broker groups with Kafka, with the same client and link speed. */
+    String formatReadmeTable(DocumentationLanguage language) {
+        var text = new StringBuilder(ComparisonTables.formatHeader(List.of(
+                language.selectTranslation("Three hosts, 10 Mbit/s each", "三台主机，每台 10 Mbit/s"),
+                language.selectTranslation("Share of Kafka's rate", "与 Kafka 速率之比"),
+                language.selectTranslation("Medians, Argosy first", "中位数（Argosy 在前）"))));
+        List<JsonNode> kafka = rows.getOrDefault(List.of("kafka", "kafka", "3", "10", ""), List.of());
+        for (int groups : List.of(1, 3)) {
+            List<JsonNode> argosy = rows.getOrDefault(List.of("groups-" + groups, "kafka", "3", "10", ""), List.of());
+            if (!argosy.isEmpty() && !kafka.isEmpty()) {
+                double ours = median(argosy, "/messagesPerSecond");
+                double theirs = median(kafka, "/messagesPerSecond");
+                text.append(ComparisonTables.formatRow(List.of(
+                        groups == 1
+                                ? language.selectTranslation("One broker group (the default)", "一个 Broker 组（默认）")
+                                : language.selectTranslation("Three broker groups", "三个 Broker 组"),
+                        format("**%.1f**%s%s", ours / theirs, marks(argosy), marks(kafka)),
+                        format(
+                                language.selectTranslation("%,.0f and %,.0f messages/s", "每秒 %,.0f 与 %,.0f 条"),
+                                ours,
+                                theirs))));
+            }
+        }
+        return text.toString();
+    }
+
     private String formatRatio(List<JsonNode> rounds) {
         List<String> key = texts(rounds.get(0), "against", "againstClient", "groups", "mbit", "experiment");
         List<String> withoutExperiment =
