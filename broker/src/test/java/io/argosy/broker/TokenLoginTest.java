@@ -232,7 +232,7 @@ final class TokenLoginTest {
                         new ECDSASigner(foreign)));
         tokens.put("its issuer is", provider.sign(provider.claims("first").issuer("https://other.example")));
         tokens.put("its audience is", provider.sign(provider.claims("first").audience("payroll")));
-        tokens.put("no login rule matches", provider.token("stranger"));
+        tokens.put("no login rule matches", provider.token("unknown"));
         tokens.put("not a JSON Web Token", "an-opaque-token-of-the-provider");
         return tokens;
     }

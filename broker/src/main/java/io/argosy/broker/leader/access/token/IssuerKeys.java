@@ -66,7 +66,8 @@ final class IssuerKeys implements AutoCloseable {
             return created;
         });
         thread.execute(this::load);
-        var unused = thread.scheduleWithFixedDelay(this::refresh, 0, REFRESH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unused =
+                thread.scheduleWithFixedDelay(this::requestFetch, 0, REFRESH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     Snapshot snapshot() {
@@ -101,6 +102,11 @@ final class IssuerKeys implements AutoCloseable {
             thread.execute(this::fetchIfRequested);
         }
         return requestedFetch;
+    }
+
+    /** Like {@link #refresh}, for a caller that does not wait for the result. */
+    void requestFetch() {
+        var unused = refresh();
     }
 
     private void fetchIfRequested() {

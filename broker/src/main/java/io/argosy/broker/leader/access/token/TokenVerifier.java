@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class TokenVerifier implements AutoCloseable {
 
-    /** About 6,000 ordinary tokens. Only tokens that log in are cached, so strangers cannot fill the cache. */
+    /** About 6,000 ordinary tokens. Only tokens that log in are cached, so unauthenticated callers cannot fill it. */
     private static final int CACHED_CHARS_MAX = 8 << 20;
 
     private static final int UNKNOWN_SIGNATURES_MAX = 1_000;
@@ -38,7 +38,12 @@ public final class TokenVerifier implements AutoCloseable {
     /** While tokens with an unknown signature arrive, the keys are fetched again at this interval. */
     private static final long RECHECK_INTERVAL_MILLIS = 10_000;
 
-    private record Verified(TokenLogin login, long notBeforeMillis, IssuerKeys keys, Snapshot snapshot) {}
+    private record Verified(TokenLogin login, long notBeforeMillis, IssuerKeys keys, Snapshot snapshot) {
+        @SuppressWarnings("ReferenceEquality") // Each fetch makes a new snapshot, and comparing keys is slow.
+        boolean hasCurrentKeys(long nowMillis) {
+            return snapshot == keys.snapshot() && snapshot.isCurrent(nowMillis);
+        }
+    }
 
     /** The issuers of one version of the settings, and the tokens that are valid in it, by authorization header. */
     private record Trust(Map<String, TrustedIssuer> issuers, Map<String, Verified> cache, AtomicInteger cachedChars) {
@@ -131,7 +136,7 @@ public final class TokenVerifier implements AutoCloseable {
         Trust current = trust;
         long now = clock.millis();
         Verified token = current.cache.get(authorization);
-        if (token == null || token.snapshot != token.keys.snapshot() || !token.snapshot.isCurrent(now)) {
+        if (token == null || !token.hasCurrentKeys(now)) {
             token = verify(current, authorization, now);
             remember(current, authorization, token, now);
         }
@@ -166,11 +171,14 @@ public final class TokenVerifier implements AutoCloseable {
         if (snapshot.isCurrent(now) && token.isSignedBy(snapshot.keys())) {
             Date notBefore = token.claims().getNotBeforeTime();
             return new Verified(
-                    issuer.logIn(token.claims()), notBefore == null ? 0 : notBefore.getTime(), issuer.keys, snapshot);
+                    issuer.logIn(token.claims()),
+                    notBefore == null ? 0 : notBefore.toInstant().toEpochMilli(),
+                    issuer.keys,
+                    snapshot);
         }
         if (hasFetched && snapshot.isCurrent(now)) {
             if (now - snapshot.fetchedMillis() >= RECHECK_INTERVAL_MILLIS) {
-                var unused = issuer.keys.refresh(); // A cache in front of the provider can hide a new key for a while.
+                issuer.keys.requestFetch(); // A cache in front of the provider can hide a new key for a while.
             }
             throw new TokenRejection("no current key of " + url + " has signed it; get a new token from that issuer");
         }

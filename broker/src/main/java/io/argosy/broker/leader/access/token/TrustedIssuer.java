@@ -61,7 +61,8 @@ final class TrustedIssuer {
         if (active.isEmpty()) {
             throw new TokenRejection("user '" + String.join("', '", names(matching.stream())) + "' is disabled");
         }
-        return new TokenLogin(person, subject, claims.getExpirationTime().getTime(), active);
+        return new TokenLogin(
+                person, subject, claims.getExpirationTime().toInstant().toEpochMilli(), active);
     }
 
     private static List<String> names(Stream<User> users) {
