@@ -2,9 +2,9 @@
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
 # Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium]
-#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem] [apicurio]
+#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem] [apicurio] [keycloak]
 # The default is the tools in the first line. Only the long run needs the others: the Kubernetes servers, Apache Kafka with
-# its command-line tools, Kafka clients in several languages, MirrorMaker 2 and Debezium, and a schema registry.
+# its command-line tools, Kafka clients in several languages, MirrorMaker 2 and Debezium, a schema registry, and an identity provider.
 # Exits with code 1 if a tool is missing afterwards.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
@@ -167,6 +167,19 @@ setup_apicurio() {
   echo "$artifact" >installed
 }
 
+# Keycloak is built once here, which shortens each start.
+setup_keycloak() {
+  local artifact=org.keycloak:keycloak-quarkus-dist:26.7.3:zip directory=$tools/keycloak
+  [ "$(cat "$directory/installed" 2>/dev/null)" != "$artifact" ] || return 0
+  rm -rf "$directory"
+  mkdir -p "$directory"
+  cd "$directory"
+  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack -Dartifact="$artifact" -DoutputDirectory=. -DmarkersDirectory=.
+  mv keycloak-*/ server
+  JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1 sh server/bin/kc.sh build --db=dev-file
+  echo "$artifact" >installed
+}
+
 setup_chromium() {
   has chromium || has chromium-browser || has google-chrome || has chrome || {
     echo "Install Chromium with the system's package manager (Debian: apt-get install chromium)."
@@ -178,7 +191,7 @@ setup_chromium() {
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients, kafka-ecosystem or apicurio." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients, kafka-ecosystem, apicurio or keycloak." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.
