@@ -12,7 +12,6 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.oidc.OidcClient;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.QueryResult;
-import io.argosy.benchmarks.ConnectionOptionDefaults;
 import io.argosy.benchmarks.TlsOptions;
 import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.output.OutputOptions;
@@ -175,8 +174,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     /** Returns an option from the command line, or else from the environment or the profile. */
     private Optional<String> option(String name) {
-        return ConnectionOptionDefaults.commandLineValue(command(), name)
-                .or(() -> defaults().of(name));
+        return defaults().commandLineValue(name).or(() -> defaults().of(name));
     }
 
     /**

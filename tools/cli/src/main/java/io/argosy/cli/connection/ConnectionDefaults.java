@@ -94,9 +94,14 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
     }
 
     private boolean isGiven(String option) {
-        return ConnectionOptionDefaults.commandLineValue(command, option)
-                .or(() -> environmentDefaults.of(option))
-                .isPresent();
+        return commandLineValue(option).or(() -> environmentDefaults.of(option)).isPresent();
+    }
+
+    /** Ignores the console's options with the names of {@link OidcOptions}, which are for the people who use it. */
+    Optional<String> commandLineValue(String option) {
+        boolean isForeign = option.startsWith("oidc-")
+                && command.mixins().values().stream().noneMatch(mixin -> mixin.userObject() instanceof OidcOptions);
+        return isForeign ? Optional.empty() : ConnectionOptionDefaults.commandLineValue(command, option);
     }
 
     /** Returns whether an option, an environment variable or a profile gives the cluster's address. */

@@ -8,6 +8,7 @@ import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.connection.ConnectionProfile;
+import io.argosy.cli.connection.OidcOptions;
 import io.argosy.cli.connection.ProfileStore;
 import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.output.OfflineCommand;

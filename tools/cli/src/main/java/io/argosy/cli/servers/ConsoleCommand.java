@@ -6,6 +6,7 @@ import io.argosy.admin.FileErrorText;
 import io.argosy.admin.UserCredential;
 import io.argosy.admin.oidc.OidcClient;
 import io.argosy.cli.basics.RemovableShutdownHook;
+import io.argosy.cli.connection.CaCertificates;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.console.CompanyLoginConfig;
 import io.argosy.console.ConsoleBackend;
@@ -87,8 +88,6 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
     @Override
     public void run() {
         Optional<CompanyLoginConfig> company = companyLogin();
-        // Connection options are looked up by name, and would take this issuer for the console's own login.
-        issuer = null;
         CommandFailure.throwUsageErrorIf(
                 connection.secretFile().isEmpty(),
                 "the console needs the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE");
@@ -125,8 +124,8 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
         var settings = new OidcClient.Settings(
                 issuer,
                 clientId,
-                Optional.ofNullable(clientSecretFile).map(file -> read("--oidc-client-secret-file", file)),
-                caFile == null ? "" : read("--oidc-ca", caFile),
+                Optional.ofNullable(clientSecretFile).map(ConsoleCommand::readClientSecret),
+                caFile == null ? "" : CaCertificates.read(caFile),
                 scopes);
         return Optional.of(new CompanyLoginConfig(
                 new OidcClient(settings, InstantSource.system()),
@@ -135,7 +134,8 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
                         ConsoleBackend.of(connection.config().nonInteractive().asUser(credential))));
     }
 
-    private static String read(String option, Path file) {
+    private static String readClientSecret(Path file) {
+        String option = "--oidc-client-secret-file";
         try {
             String text = TextFileDecoder.read(file).strip();
             CommandFailure.throwUsageErrorIf(text.isEmpty(), option + " " + file + " is empty");

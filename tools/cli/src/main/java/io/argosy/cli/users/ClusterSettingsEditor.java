@@ -6,6 +6,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.SettingsVersions;
 import io.argosy.admin.UserSecretSealer;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.connection.ClusterConnectionOptions;
@@ -47,10 +48,6 @@ public final class ClusterSettingsEditor {
 
     private static final long SYNC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-    private static final Comparator<SettingsStamp> VERSION_ORDER = Comparator.comparingInt(SettingsStamp::getEra)
-            .thenComparing(SettingsStamp::getHome)
-            .thenComparingLong(SettingsStamp::getVersion);
 
     /**
      * A modification of the cluster-wide settings. It may be called several times, because it is applied afresh if
@@ -234,7 +231,7 @@ public final class ClusterSettingsEditor {
         }
         return copies.stream()
                 .flatMap(part -> part.table().stream())
-                .max(Comparator.comparing(SettingsTable::getStamp, VERSION_ORDER));
+                .max(Comparator.comparing(SettingsTable::getStamp, SettingsVersions.ORDER));
     }
 
     private static ClusterSettings parseSettings(Optional<SettingsTable> table) {
@@ -502,7 +499,9 @@ public final class ClusterSettingsEditor {
                     .stream()
                     .filter(result -> result.response()
                             .filter(response -> response.hasTable()
-                                    && VERSION_ORDER.compare(response.getTable().getStamp(), stamp) >= 0)
+                                    && SettingsVersions.ORDER.compare(
+                                                    response.getTable().getStamp(), stamp)
+                                            >= 0)
                             .isEmpty())
                     .toList();
             if (lagging.isEmpty()) {

@@ -352,7 +352,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
         "--public-url https://a.example, needs all of",
         "PROVIDER --public-url http://a.example, invalid --public-url",
         "PROVIDER --public-url https://a.example --oidc-scope email, must include openid",
-        "PROVIDER --public-url https://a.example --oidc-ca FILE, CA file",
+        "PROVIDER --public-url https://a.example --oidc-ca FILE, there is no certificate in",
         "PROVIDER --public-url https://a.example --oidc-client-secret-file FILE.missing, cannot read"
     })
     void optionThatCannotTakeEffectIsRejected(String options, String error) throws IOException {

@@ -6,11 +6,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.SettingsVersions;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.Grant;
-import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
@@ -78,11 +78,7 @@ public record DescribeUsers() implements ClusterQuery.Admin<DescribeUsers.Result
                 .query(admin, admin.groups(), group -> admin.request(group, stub -> stub.describeSettings(request)))
                 .stream()
                 .map(part -> part.response().getTable())
-                .max(Comparator.comparing(
-                        SettingsTable::getStamp,
-                        Comparator.comparingInt(SettingsStamp::getEra)
-                                .thenComparing(SettingsStamp::getHome)
-                                .thenComparingLong(SettingsStamp::getVersion)))
+                .max(Comparator.comparing(SettingsTable::getStamp, SettingsVersions.ORDER))
                 .orElseThrow();
         try {
             return new Result(ClusterSettings.parseFrom(newest.getContent()));

@@ -1,4 +1,4 @@
-package io.argosy.cli.profiles;
+package io.argosy.cli.connection;
 
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 /** The options with which a profile names the identity provider of {@code argosy login}. */
 @SuppressWarnings("UnusedVariable") // ClusterConnectionOptions reads these options through picocli.
-final class OidcOptions {
+public final class OidcOptions {
 
     @Option(
             names = "--oidc-issuer",
