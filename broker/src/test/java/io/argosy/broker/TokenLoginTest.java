@@ -467,10 +467,16 @@ final class TokenLoginTest {
             new ClusterSettingsFixture(own).replace(settings.build());
             assertThat(kafka.presentToken(provider.token("first")).errorCode()).isZero();
 
+            Logger logger = (Logger) LoggerFactory.getLogger("io.argosy.broker.protocol.kafka");
+            var logs = record(logger);
+
             own.advanceTime(Duration.ofMinutes(62));
 
-            kafka.send(new MetadataRequestData(), 12);
             assertThat(kafka.isClosedByBroker()).isTrue();
+            logger.detachAppender(logs);
+            assertThat(logs.list)
+                    .as("an idle connection is no fault")
+                    .noneMatch(event -> event.getFormattedMessage().contains("expired"));
         }
     }
 

@@ -221,8 +221,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private boolean isAdmitted() {
         Optional<String> rejection =
                 portRejection.or(protocol::clusterRejection).or(login::check);
-        // A connection that has sent nothing can be a health check.
-        if (rejection.isPresent() && inputBegan) {
+        // A connection that has sent nothing can be a health check. Clients renew only the logins that they use.
+        if (rejection.isPresent() && inputBegan && (busy || input.isReadable() || !login.hasExpiredToken())) {
             reject(CloseCause.NOT_ADMITTED, rejection.get());
         }
         return rejection.isEmpty();

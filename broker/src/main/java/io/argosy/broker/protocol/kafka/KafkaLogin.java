@@ -6,6 +6,7 @@ import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.access.BearerTokens;
+import io.argosy.wire.access.TokenLogin;
 import java.security.MessageDigest;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +50,7 @@ final class KafkaLogin {
     // These fields are as of the last check.
     private AuthenticationResult identity = AuthenticationResult.NONE;
     private Optional<String> pendingReason = Optional.empty();
+    private Optional<TokenLogin> lastToken = Optional.empty();
 
     /** The user of a connection that has logged in with a token, or an empty string. */
     private volatile String tokenUser = "";
@@ -76,6 +78,7 @@ final class KafkaLogin {
             pendingRequests = 0;
             pendingBytes = 0;
             identity = login.credentials().get();
+            lastToken = identity.token().isPresent() ? identity.token() : lastToken;
             return identity.isAuthenticated()
                     ? Optional.empty()
                     : Optional.of("the login is no longer valid: " + identity.failureReason());
@@ -131,6 +134,12 @@ final class KafkaLogin {
 
     boolean mayBegin() {
         return state instanceof Opened;
+    }
+
+    boolean hasExpiredToken() {
+        return lastToken
+                .filter(token -> authorizer.tokens().remainingMillis(token) <= 0)
+                .isPresent();
     }
 
     /** Returns whether the client may log in again with a newer token (KIP-368). */
