@@ -5,6 +5,7 @@ import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.HostPort;
 import io.argosy.client.internal.SignedCallFactory;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.tls.TlsUse;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -89,6 +90,9 @@ final class UserAuthTransport implements AdminTransport {
 
     @Override
     public CommandFailure toCommandFailure(String address, Status status) {
+        if (new AuthenticationResult("", String.valueOf(status.getDescription())).isRetriable()) {
+            return CommandFailure.noResponse(status.getDescription() + " (reported by broker " + address + ")");
+        }
         return switch (status.getCode()) {
             case UNAUTHENTICATED ->
                 CommandFailure.rejected(AdminTransport.failureReason(status) + " (reported by broker " + address + ")");

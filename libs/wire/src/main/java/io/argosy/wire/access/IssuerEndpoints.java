@@ -114,7 +114,7 @@ public final class IssuerEndpoints {
                 ? "its host name cannot be resolved"
                 : failure instanceof SSLException
                         ? "TLS failed (" + failure.getMessage() + "); if a private CA has signed the provider's"
-                                + " certificate, configure that CA for the issuer"
+                                + " certificate, give that CA to brokers with --ca-file, and to the CLI or console with --oidc-ca"
                         : String.valueOf(failure.getMessage());
         return new IOException("cannot reach " + endpoint + ": " + cause, failure);
     }

@@ -23,6 +23,10 @@ public final class TokenIssuers {
 
     /** Returns why the text is not the URL of an issuer, or empty if it is. */
     public static Optional<String> urlProblem(String url) {
+        if (url.contains("/.well-known/")) {
+            return Optional.of(
+                    "'" + url + "' is the address of a discovery document; give its member 'issuer' instead");
+        }
         try {
             URI uri = new URI(url);
             if (isHttps(uri) || isLoopbackHttp(uri)) {

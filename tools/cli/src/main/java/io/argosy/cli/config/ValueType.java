@@ -114,9 +114,18 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
             JsonDocuments.MAPPER::valueToTree);
 
     /** PEM certificates. The word "none" is stored as an empty text. */
-    static final ValueType<String> CERTIFICATES = scalar(
-            text -> text.equalsIgnoreCase("none") ? "" : CaCertificates.extract(Path.of("the value"), text),
-            pem -> TextNode.valueOf(pem.isEmpty() ? "none" : pem));
+    static final ValueType<String> CERTIFICATES =
+            scalar(ValueType::parseCertificates, pem -> TextNode.valueOf(pem.isEmpty() ? "none" : pem));
+
+    private static String parseCertificates(String text) {
+        if (text.equalsIgnoreCase("none")) {
+            return "";
+        }
+        if (!text.contains("BEGIN CERTIFICATE")) {
+            throw new IllegalArgumentException("give the PEM text of the certificates, not a file name, or give none");
+        }
+        return CaCertificates.extract(Path.of("the value"), text);
+    }
 
     private static String normalizeLoginRule(String text) {
         LoginRule rule = LoginRules.parse(text);

@@ -211,7 +211,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                         || option("token-file").isPresent()
                 ? "a secret file or token file is in effect instead of an identity provider; 'argosy profile show' names its source"
                 : "this command needs a profile with an identity provider: run 'argosy profile create NAME"
-                        + " --endpoints HOST:PORT --tls --oidc-issuer URL --oidc-client ID', and select it";
+                        + " --endpoints HOST:PORT --tls --oidc-issuer URL --oidc-client ID', and select it. With --endpoints or ARGOSY_ENDPOINTS, only --profile selects one";
         var settings = new OidcClient.Settings(
                 option("oidc-issuer").orElseThrow(() -> CommandFailure.usage(advice)),
                 option("oidc-client").orElseThrow(() -> CommandFailure.usage(advice)),

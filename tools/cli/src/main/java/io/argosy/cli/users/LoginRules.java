@@ -52,8 +52,9 @@ public final class LoginRules {
                 issuers.isEmpty(), "the cluster has no token issuer; add one first with 'argosy cluster oidc add'");
         CommandFailure.throwUsageErrorIf(
                 issuers.size() > 1,
-                "the cluster has several issuers, so the rule must name one: '" + TokenIssuers.format(rule) + " from "
-                        + issuers.get(0).getUrl() + "'");
+                "the cluster has several issuers, so write '" + TokenIssuers.format(rule)
+                        + " from ISSUER', with one of "
+                        + issuers.stream().map(TokenIssuer::getUrl).toList());
         return rule.toBuilder().setIssuer(issuers.get(0).getUrl()).build();
     }
 

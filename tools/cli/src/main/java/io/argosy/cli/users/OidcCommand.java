@@ -132,7 +132,7 @@ public final class OidcCommand extends ParentCommand {
             connection.printOneLineResult(
                     "Issuer",
                     Row.FIELDS.addTo(JsonDocuments.newObject(), row),
-                    "the cluster accepts the tokens of " + url + " for the audience "
+                    "saved the issuer " + url + ", with the audience "
                             + String.join(" or ", row.issuer.getAudiencesList()));
             List<String> problems =
                     TokenTestCommand.checkReplicas(admin, CheckTokenRequest.getDefaultInstance()).stream()

@@ -93,6 +93,11 @@ final class TokenTestCommand extends ClusterClientCommand implements Callable<In
                             == 0,
                     "the cluster has no token issuer; add one with 'argosy cluster oidc add'");
             verdicts = checkReplicas(admin, request);
+        } catch (CommandFailure e) {
+            throw e.isRejected() && connection.secretFile().isEmpty()
+                    ? CommandFailure.rejected("nothing was tested, because the command's own request failed: "
+                            + e.getMessage() + ". Run it as a superuser, or with --secret-file")
+                    : e;
         }
         List<String> problems = verdicts.stream()
                 .flatMap(verdict -> verdict.issuerProblems(url -> true))

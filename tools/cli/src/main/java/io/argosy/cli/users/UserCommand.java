@@ -141,6 +141,11 @@ public final class UserCommand extends ParentCommand {
         private boolean superuser;
 
         @Option(
+                names = "--disabled",
+                description = "Create the user disabled. With a 'sub' login rule, this blocks one person")
+        private boolean disabled;
+
+        @Option(
                 names = "--remoting-admin",
                 arity = "1",
                 paramLabel = "true|false",
@@ -161,7 +166,8 @@ public final class UserCommand extends ParentCommand {
                 connection.printOneLineResult(
                         "User",
                         JsonDocuments.newObject().put("name", name),
-                        "user " + name + " is created; it has no secret, and logs in with tokens");
+                        "user " + name + " is created; it has no secret, and "
+                                + (disabled ? "is disabled" : "logs in with tokens"));
                 return;
             }
             storeSecret(connection, name, secretOption, (draft, secret) -> {
@@ -183,6 +189,7 @@ public final class UserCommand extends ParentCommand {
                     .addUsersBuilder()
                     .setName(name)
                     .setSuperuser(superuser)
+                    .setDisabled(disabled)
                     .setRemotingAdminDisabled(!remotingAdmin)
                     .addAllLoginRules(LoginRules.parse(loginRules, draft.settings.getTokenIssuersList()));
         }

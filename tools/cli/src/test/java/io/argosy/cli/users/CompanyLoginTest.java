@@ -137,7 +137,18 @@ final class CompanyLoginTest extends ClusterPerClass {
         provider.deviceError = "";
         runOk("user alter ops --remove-login groups=mq-admins");
         asPerson("login").assertFailed(4, "no login rule matches anna@example.com (sub=id-of-anna)");
+        asPerson("cluster oidc test").assertFailed(4, "nothing was tested", "--secret-file");
         run("user alter ops --remove-login groups=typo").assertFailed(4, "has no login rule");
+    }
+
+    @Test
+    void disabledUserWithASubjectRuleBlocksOnePerson() {
+        asPerson("login").assertSucceeded();
+
+        runOk("user create blocked --disabled --login sub=id-of-anna");
+
+        asPerson("topic list").assertFailed(4, "user 'blocked' is disabled");
+        runOk("user delete blocked --yes");
     }
 
     @Test
@@ -199,6 +210,9 @@ final class CompanyLoginTest extends ClusterPerClass {
 
         provider.down = true;
         run("cluster oidc test").assertExitCode(5).assertOutContains("has only the keys of", "HTTP status 503");
+        provider.rotateKey();
+        Run unchecked = asPerson("user whoami --timeout 2s --token-file", tokenFile(provider.sign(claims)));
+        assertThat(unchecked.assertExitCode(3).err()).doesNotContain("check that the broker is running");
     }
 
     @Test
@@ -211,7 +225,9 @@ final class CompanyLoginTest extends ClusterPerClass {
 
         run("cluster oidc add", withSlash, "--audience=a").assertFailed(5, "calls itself '" + provider.url() + "'");
 
-        run("user alter ops --login a=b").assertFailed(2, "several issuers");
+        run("user alter ops --login a=b").assertFailed(2, "a=b from ISSUER", provider.url() + ", " + withSlash);
+        run("cluster oidc add", withSlash + ".well-known/openid-configuration", "--audience=a")
+                .assertFailed(2, "discovery document");
         run("user alter ops --login", "a=b from https://other.example")
                 .assertFailed(4, "must be an issuer of the cluster");
         runOk("cluster oidc remove", withSlash);

@@ -51,7 +51,10 @@ public final class DeviceLogin {
             DeviceAuthorizationResponse response =
                     DeviceAuthorizationResponse.parse(client.send(request.toHTTPRequest()));
             if (!response.indicatesSuccess()) {
-                throw client.rejection(response.toErrorResponse().getErrorObject());
+                throw CommandFailure.rejected(
+                        client.rejection(response.toErrorResponse().getErrorObject())
+                                        .getMessage()
+                                + "; the client must be public, and allow the device authorization grant");
             }
             started = response.toSuccessResponse();
         } catch (ParseException e) {
