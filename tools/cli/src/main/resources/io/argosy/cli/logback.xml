@@ -10,4 +10,6 @@
   <root level="${ARGOSY_LOG_LEVEL:-ERROR}">
     <appender-ref ref="stderr"/>
   </root>
+  <!-- At DEBUG, gRPC would log each request with its token or cluster secret. -->
+  <logger name="io.grpc" level="ERROR"/>
 </configuration>

@@ -2,6 +2,7 @@ package io.argosy.cli.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -108,6 +110,36 @@ final class CompanyLoginTest extends ClusterPerClass {
             }
         }
         assertThat(text).contains("ops").doesNotContain(provider.issuedTokens);
+    }
+
+    @Test
+    void debugLogOfACommandHasNoToken() throws Exception {
+        asPerson("login").assertSucceeded();
+        Path output = home.resolve("output");
+        var command = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Duser.home=" + home,
+                "-cp",
+                System.getProperty("java.class.path"),
+                ArgosyMain.class.getName(),
+                "topic",
+                "list",
+                "--timeout=60s");
+        command.environment().clear();
+        command.environment().put("ARGOSY_LOG_LEVEL", "TRACE");
+
+        Process process = command.redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+
+        assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+        assertThat(Files.readString(output)).doesNotContain(provider.issuedTokens);
     }
 
     @Test
