@@ -77,6 +77,25 @@ class BrokerStateMachineTest {
         }
     }
 
+    @Test
+    void entryTimeIsReportedAfterEachBatchAndBeforeOtherListenersRun() {
+        BrokerStateMachine machine = Replica.create(new InMemoryStateStore()).machine;
+        List<LogEntry> log = randomLog(new Random(1), 40);
+        List<Long> reported = new ArrayList<>();
+        List<Long> seenByOtherListener = new ArrayList<>();
+        machine.onApplied(entries -> seenByOtherListener.add(reported.get(reported.size() - 1)));
+        machine.reportEntryTimeTo(reported::add);
+
+        machine.apply(log.subList(0, 20));
+        long first = machine.entryTimeMillis();
+        machine.apply(log.subList(20, 40));
+
+        assertThat(reported)
+                .containsExactly(0L, first, machine.entryTimeMillis())
+                .doesNotHaveDuplicates();
+        assertThat(seenByOtherListener).containsExactly(first, machine.entryTimeMillis());
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     void replicaWithAnIntermittentlyFullDiskReachesTheSameState(long seed) {
