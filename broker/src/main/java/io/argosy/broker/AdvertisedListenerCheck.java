@@ -18,7 +18,6 @@ import java.util.function.Function;
  */
 record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocketAddress> resolver) {
 
-    /** Matches by text, because a name may resolve to loopback here and to this machine's address elsewhere. */
     List<SystemCheckResult> runAll() {
         BrokerConfig.Listen listen = config.listen();
         List<SystemCheckResult> all = new ArrayList<>(List.of(
@@ -113,6 +112,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                         "correct the name, or add it to the DNS or to /etc/hosts");
     }
 
+    /** Matches by text, because a name may resolve to loopback here and to this machine's address elsewhere. */
     static boolean isLoopback(HostPort address) {
         return HostPortFormat.isLoopback(address.host());
     }

@@ -138,7 +138,6 @@ final class BrokerListenerWiring {
                 replica.otherGroupRoutes::possibleClusterSettingsSources,
                 topicAndGroupSync::isSynced);
         replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
-        replica.authorizer.tokens().suspendWhile(() -> !leadership.view().isLeader() && replica.node.isStale());
         clusterSettingsSync = new ClusterSettingsSync(leading, otherBrokerGroupConnections, startupGate, context.clock);
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);
@@ -229,6 +228,7 @@ final class BrokerListenerWiring {
                 metadata::nodeOf,
                 id -> state.features().isOn(Feature.FOLLOWER_READS) && placements.hasReported(id),
                 replica.context.nanoClock);
+        replica.authorizer.tokens().suspendWhile(readReplicas::isStaleFollower);
         replica.metrics.registerCounter(
                 "argosy.fetch.redirects", "Redirects of a consumer's queue to a follower", readReplicas::redirectCount);
         return new BrokerServices(

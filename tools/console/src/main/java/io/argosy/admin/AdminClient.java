@@ -50,6 +50,10 @@ import java.util.function.Supplier;
 public final class AdminClient implements AutoCloseable {
 
     private static final long RETRY_DELAY_NANOS = Duration.ofMillis(200).toNanos();
+
+    /** Together they outlast a broker's pause between two fetches of keys, and an ordinary fetch. */
+    private static final int TOKEN_ATTEMPTS_MAX = (int) (TimeUnit.SECONDS.toNanos(3) / RETRY_DELAY_NANOS);
+
     private static final Duration RETRY_NOTICE_DELAY = Duration.ofSeconds(1);
 
     private final ClusterConnectionConfig config;
@@ -395,8 +399,7 @@ public final class AdminClient implements AutoCloseable {
         boolean reused = channels.containsKey(address);
         ManagedChannel channel = channelTo(address, timeBudget.connectTimeout(address, othersFollow));
         try {
-            return call.apply(transport.withCredentials(AdminGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(timeBudget.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
+            return callOnceTokenIsChecked(channel, call);
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
                 timeBudget.markUnresponsive(address);
@@ -413,6 +416,23 @@ public final class AdminClient implements AutoCloseable {
                 }
             }
             throw transport.toCommandFailure(address, e.getStatus());
+        }
+    }
+
+    /** After a key rotation, a broker needs a moment to fetch the key. Commands that ask only once must survive that. */
+    private <T> T callOnceTokenIsChecked(ManagedChannel channel, Function<AdminBlockingStub, T> call) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return call.apply(transport.withCredentials(AdminGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(timeBudget.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
+            } catch (StatusRuntimeException e) {
+                if (attempt == TOKEN_ATTEMPTS_MAX
+                        || timeBudget.isExpired()
+                        || !UserAuthTransport.isTokenUnchecked(e.getStatus())) {
+                    throw e;
+                }
+                LockSupport.parkNanos(RETRY_DELAY_NANOS);
+            }
         }
     }
 

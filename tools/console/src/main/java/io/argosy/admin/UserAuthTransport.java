@@ -88,9 +88,14 @@ final class UserAuthTransport implements AdminTransport {
                 "a user's secret can be sent to " + address + " only over TLS: " + TlsUse.TLS_REQUIRED_CLI_HINT);
     }
 
+    /** Returns whether a broker has rejected the request before executing it, because it cannot check the token now. */
+    static boolean isTokenUnchecked(Status status) {
+        return new AuthenticationResult("", String.valueOf(status.getDescription())).isRetriable();
+    }
+
     @Override
     public CommandFailure toCommandFailure(String address, Status status) {
-        if (new AuthenticationResult("", String.valueOf(status.getDescription())).isRetriable()) {
+        if (isTokenUnchecked(status)) {
             return CommandFailure.noResponse(status.getDescription() + " (reported by broker " + address + ")");
         }
         return switch (status.getCode()) {

@@ -507,6 +507,10 @@ public final class ClusterSettingsEditor {
             if (lagging.isEmpty()) {
                 return;
             }
+            if (!admin.hasClusterSecret() && lagging.stream().allMatch(ReplicaResult::isRejected)) {
+                notePrinter.accept("note: the change was applied, and has ended your own access to these settings");
+                return;
+            }
             LockSupport.parkNanos(PAUSE_NANOS);
         } while (System.nanoTime() - endNanos < 0
                 // Do not wait for replicas that are down.

@@ -184,6 +184,22 @@ final class CompanyLoginTest extends ClusterPerClass {
     }
 
     @Test
+    void commandsThatAskOnlyOnceSurviveAKeyRotation() throws IOException {
+        var claims = provider.claims("a").claim("groups", "mq-admins");
+
+        provider.rotateKey();
+        asPerson("user alter ops --messages-in 20 --token-file", tokenFile(provider.sign(claims)))
+                .assertSucceeded();
+        provider.rotateKey();
+        String file = tokenFile(provider.sign(claims));
+        assertThat(asPerson("cluster status --token-file", file).out()).doesNotContain("cannot be checked");
+
+        asPerson("user alter ops --remove-login groups=mq-admins --token-file", file)
+                .assertSucceeded()
+                .assertErrContains("has ended your own access");
+    }
+
+    @Test
     void personChoosesAmongUsersAndASecretReplacesTheLogin() {
         runOk("user create viewer --login email=anna@example.com");
         asPerson("login").assertOutContains("ops or viewer", "--user");

@@ -225,7 +225,7 @@ public final class TokenVerifier implements AutoCloseable {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** Returns the longest time since an issuer's keys were fetched; 0 without an issuer. */
+    /** Returns the longest time since an issuer's keys were fetched, or since 1970 if they never were; 0 without an issuer. */
     public long oldestKeysAgeSeconds() {
         long now = clock.millis();
         return trust.issuers.values().stream()
