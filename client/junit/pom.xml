@@ -134,6 +134,10 @@
           </filters>
           <relocations combine.children="append">
             <relocation>
+              <pattern>com.nimbusds</pattern>
+              <shadedPattern>${shaded}.com.nimbusds</shadedPattern>
+            </relocation>
+            <relocation>
               <pattern>io.argosy.archive</pattern>
               <shadedPattern>${shaded}.io.argosy.archive</shadedPattern>
             </relocation>
