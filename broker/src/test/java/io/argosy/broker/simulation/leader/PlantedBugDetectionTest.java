@@ -188,7 +188,7 @@ class PlantedBugDetectionTest {
                         "state/store/BrokerStateMachine.java",
                         "applyListeners.add(0, entries -> listener.accept(entryTimeMillis));",
                         "",
-                        320_003_517),
+                        704_285),
                 new Fault(
                         Rule.NOT_EXPIRED,
                         "messages expire ten seconds early",
