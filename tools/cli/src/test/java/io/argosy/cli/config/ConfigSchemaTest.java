@@ -30,6 +30,7 @@ final class ConfigSchemaTest {
             "unpin",
             "force",
             "dry-run",
+            "remove-login",
             "reset-queue-list");
 
     private static Set<String> optionsOfCreateAndAlter(String command) {
