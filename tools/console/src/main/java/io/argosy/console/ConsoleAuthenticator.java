@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -175,26 +174,21 @@ final class ConsoleAuthenticator {
         return new JsonResponse(200, JsonDocuments.newObject().put("key", session.csrfToken()));
     }
 
-    JsonResponse switchUser(HttpExchange exchange, JsonNode request) {
-        return withSession(
-                exchange,
-                session -> session.login().switchUser(request.path("user").asText()));
-    }
-
-    JsonResponse logOut(HttpExchange exchange) {
-        return withSession(exchange, session -> {
-            sessions.endSession(exchange, session);
-            session.login().logOut();
-        });
-    }
-
-    private JsonResponse withSession(HttpExchange exchange, Consumer<Session> action) {
+    JsonResponse withSession(HttpExchange exchange, Function<Session, JsonResponse> handler) {
         return findSession(exchange)
-                .map(session -> reportingFailure(() -> {
-                    action.accept(session);
-                    return new JsonResponse(200, JsonDocuments.newObject());
-                }))
+                .map(session -> reportingFailure(() -> handler.apply(session)))
                 .orElseGet(this::unauthorized);
+    }
+
+    JsonResponse switchUser(Session session, JsonNode request) {
+        session.login().switchUser(request.path("user").asText());
+        return new JsonResponse(200, JsonDocuments.newObject());
+    }
+
+    JsonResponse logOut(HttpExchange exchange, Session session) {
+        sessions.endSession(exchange, session);
+        session.login().logOut();
+        return new JsonResponse(200, JsonDocuments.newObject());
     }
 
     private static JsonResponse reportingFailure(Supplier<JsonResponse> step) {

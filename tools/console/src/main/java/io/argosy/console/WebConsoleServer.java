@@ -1,6 +1,5 @@
 package io.argosy.console;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -175,32 +174,32 @@ public final class WebConsoleServer implements AutoCloseable {
         return "/" + path.substring(path.lastIndexOf('/') + 1);
     }
 
-    private JsonResponse handleApiRequest(HttpExchange exchange, String path, Map<String, String> query)
-            throws IOException {
+    private JsonResponse handleApiRequest(HttpExchange exchange, String path, Map<String, String> query) {
         if (!exchange.getRequestMethod().equals("POST")) {
             return auth.withApi(exchange, api -> api.handleRead(path, query));
         }
-        // The paths have no slash, because the session cookie applies only to the directory of the request that sets
-        // it.
-        return withJsonBody(exchange, request -> switch (path) {
-            case "login" -> auth.logIn(exchange, request);
-            case "start-company-login" -> auth.startCompanyLogin(exchange, request);
-            case "finish-company-login" -> auth.finishCompanyLogin(exchange, request);
-            case "user" -> auth.switchUser(exchange, request);
-            case "logout" -> auth.logOut(exchange);
-            default -> auth.withApi(exchange, api -> api.handleChange(path, request));
-        });
+        // No path has a slash, because the session cookie applies only to the directory of the request that sets it.
+        return switch (path) {
+            case "login" -> withJsonBody(exchange, request -> auth.logIn(exchange, request));
+            case "start-company-login" -> withJsonBody(exchange, request -> auth.startCompanyLogin(exchange, request));
+            case "finish-company-login" ->
+                withJsonBody(exchange, request -> auth.finishCompanyLogin(exchange, request));
+            case "user" ->
+                auth.withSession(
+                        exchange, session -> withJsonBody(exchange, request -> auth.switchUser(session, request)));
+            case "logout" -> auth.withSession(exchange, session -> auth.logOut(exchange, session));
+            default ->
+                auth.withApi(exchange, api -> withJsonBody(exchange, request -> api.handleChange(path, request)));
+        };
     }
 
-    private static JsonResponse withJsonBody(HttpExchange exchange, Function<JsonNode, JsonResponse> response)
-            throws IOException {
-        byte[] body = exchange.getRequestBody().readNBytes(REQUEST_BYTES_MAX + 1);
-        if (body.length > REQUEST_BYTES_MAX) {
-            return JsonResponse.error(413, "the request exceeds 64 KiB; use the CLI instead");
-        }
+    private static JsonResponse withJsonBody(HttpExchange exchange, Function<JsonNode, JsonResponse> response) {
         try {
-            return response.apply(JsonDocuments.MAPPER.readTree(body));
-        } catch (JsonProcessingException e) {
+            byte[] body = exchange.getRequestBody().readNBytes(REQUEST_BYTES_MAX + 1);
+            return body.length > REQUEST_BYTES_MAX
+                    ? JsonResponse.error(413, "the request exceeds 64 KiB; use the CLI instead")
+                    : response.apply(JsonDocuments.MAPPER.readTree(body));
+        } catch (IOException incompleteOrMalformed) {
             return JsonResponse.error(400, "the request body is not valid JSON");
         }
     }

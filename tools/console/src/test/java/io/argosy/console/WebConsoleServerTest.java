@@ -256,6 +256,15 @@ class WebConsoleServerTest {
         assertThat(get("/api/topics?from=-5&find=%25").statusCode()).isEqualTo(200);
     }
 
+    @Test
+    void bodyIsNotParsedBeforeAuthentication() throws Exception {
+        for (String path : List.of("/api/run", "/api/user", "/api/logout")) {
+            var request = HttpRequest.newBuilder(address(path)).POST(HttpRequest.BodyPublishers.ofString("{"));
+
+            assertThat(send(request).statusCode()).as(path).isEqualTo(401);
+        }
+    }
+
     private HttpRequest.Builder post(String body) {
         return HttpRequest.newBuilder(address("/api/run"))
                 .header(AccessTokenAuthenticator.HEADER, token)
