@@ -290,6 +290,9 @@ public final class BenchmarkOptions {
             optionValue(user, "user").ifPresent(name -> all.put("user", name));
             optionValue(userSecretFile, "user-secret-file").ifPresent(file -> all.put("userSecretFile", file));
             optionValue(tokenFile, "token-file").ifPresent(file -> all.put("tokenFile", file));
+            if (all.containsKey("tokenFile") && all.containsKey("userSecretFile")) {
+                throw usageError(ConnectionOptionDefaults.TOKEN_AND_SECRET_ERROR);
+            }
             all.put("tls", Boolean.toString(tls.isEnabled()));
             all.put("tlsInsecure", Boolean.toString(tls.isInsecure()));
             tls.caFile().ifPresent(file -> all.put("tlsAuthority", file.toString()));

@@ -8,6 +8,10 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Provides default values for the connection and authentication options that a command line omits. */
 public interface ConnectionOptionDefaults {
 
+    String TOKEN_AND_SECRET_ERROR =
+            "both a token file and a user's secret file are set; keep only one of --token-file ($ARGOSY_TOKEN_FILE)"
+                    + " and --user-secret-file ($ARGOSY_USER_SECRET_FILE)";
+
     /** A top-level CLI command with its own source of option defaults, such as connection profiles. */
     interface Source {
         /** Returns the defaults for a subcommand whose arguments have already been parsed. */

@@ -171,6 +171,7 @@ final class CliContractTest {
         Map<String, Run> runsByReason = Map.of(
                 "no option lingerMilis", Run.of("bench produce -O lingerMilis=5"),
                 "nosuch", Run.of("bench produce --driver nosuch"),
+                "keep only one of --token-file", Run.of("bench produce --token-file=a --user=b --user-secret-file=c"),
                 "no directory", Run.of("bench produce", "--pids=" + directory.resolve("nosuch")),
                 "--pids", Run.of("bench idle --endpoints", UNUSED_ADDRESS),
                 "--control", Run.of("bench failover --endpoints", UNUSED_ADDRESS));

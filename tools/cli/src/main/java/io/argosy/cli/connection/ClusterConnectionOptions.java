@@ -12,6 +12,7 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.oidc.OidcClient;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.QueryResult;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import io.argosy.benchmarks.TlsOptions;
 import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.output.OutputOptions;
@@ -184,9 +185,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     private Optional<UserCredential> credential() {
         Optional<Path> file = option("token-file").map(Path::of);
         CommandFailure.throwUsageErrorIf(
-                file.isPresent() && userSecretFile().isPresent(),
-                "both a token file and a user's secret file are set; keep only one of --token-file ($ARGOSY_TOKEN_FILE)"
-                        + " and --user-secret-file ($ARGOSY_USER_SECRET_FILE)");
+                file.isPresent() && userSecretFile().isPresent(), ConnectionOptionDefaults.TOKEN_AND_SECRET_ERROR);
         if (file.isPresent()) {
             return Optional.of(UserCredential.ofToken(user().orElse(""), () -> readToken(file.get())));
         }
