@@ -34,6 +34,7 @@ public final class SavedLogin {
     private final Path file;
     private final OidcClient.Settings settings;
     private final OidcClient client;
+    private volatile Optional<LoginTokens> cached = Optional.empty();
 
     private interface Change<T> {
         T run() throws IOException;
@@ -53,12 +54,19 @@ public final class SavedLogin {
 
     /** Returns a valid access token, and renews it first if that is due. */
     public String accessToken() {
+        LoginTokens tokens =
+                cached.filter(own -> Instant.now().isBefore(own.renewAt())).orElseGet(this::readAndRenew);
+        cached = Optional.of(tokens);
+        return tokens.accessToken();
+    }
+
+    private LoginTokens readAndRenew() {
         return whileLocked(() -> {
             LoginTokens saved = read().orElseThrow(() ->
                     CommandFailure.rejected("you are not logged in at " + settings.issuer() + "; run 'argosy login'"));
             try {
                 LoginTokens current = client.renewIfDue(saved);
-                return (current.equals(saved) ? saved : write(current)).accessToken();
+                return current.equals(saved) ? saved : write(current);
             } catch (CommandFailure e) {
                 throw e.isRejected() ? CommandFailure.rejected(e.getMessage() + "; run 'argosy login'") : e;
             }
@@ -66,11 +74,12 @@ public final class SavedLogin {
     }
 
     public void save(LoginTokens tokens) {
-        var unused = whileLocked(() -> write(tokens));
+        cached = Optional.of(whileLocked(() -> write(tokens)));
     }
 
     /** Deletes the file, and returns the tokens that it held. */
     public Optional<LoginTokens> delete() {
+        cached = Optional.empty();
         return whileLocked(() -> {
             Optional<LoginTokens> saved = read();
             Files.deleteIfExists(file);
