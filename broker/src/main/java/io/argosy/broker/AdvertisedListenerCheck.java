@@ -43,7 +43,9 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
         boolean bindsAll = bound.filter(InetAddress::isAnyLocalAddress).isPresent();
         boolean bindsLoopback = bound.filter(InetAddress::isLoopbackAddress).isPresent();
         boolean toldHere = sentTo.filter(AdvertisedListenerCheck::isLocal).isPresent();
-        boolean mappedToLoopback = !isLoopback(advertised)
+        // Matches by text, because a name may resolve to loopback here and to this machine's address elsewhere.
+        boolean advertisesLoopback = HostPortFormat.isLoopback(advertised.host());
+        boolean mappedToLoopback = !advertisesLoopback
                 && sentTo.filter(InetAddress::isLoopbackAddress).isPresent();
         boolean othersAreElsewhere = config.replicas().values().stream()
                 .map(ReplicaAddresses::peer)
@@ -70,7 +72,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                         who + " are sent to " + advertised.host() + ", which is a wildcard address",
                         name)
                 .problemIf(
-                        isLoopback(advertised) && othersAreElsewhere,
+                        advertisesLoopback && othersAreElsewhere,
                         "the broker group spans several machines, and " + who
                                 + " on the other machines are sent to their own loopback address",
                         name)
@@ -79,7 +81,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                         who + " are sent to " + advertised.host() + ", where this replica does not listen",
                         open)
                 .problemIf(
-                        isLoopback(advertised) && !bindsLoopback && port.equals("client"),
+                        advertisesLoopback && !bindsLoopback && port.equals("client"),
                         "clients on other machines can connect, but are then sent to their own loopback address",
                         name)
                 .problemIf(
@@ -110,11 +112,6 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                         resolve(address).isEmpty(),
                         "the name " + address.host() + " cannot be resolved on this machine",
                         "correct the name, or add it to the DNS or to /etc/hosts");
-    }
-
-    /** Matches by text, because a name may resolve to loopback here and to this machine's address elsewhere. */
-    static boolean isLoopback(HostPort address) {
-        return HostPortFormat.isLoopback(address.host());
     }
 
     private Optional<InetAddress> resolve(HostPort address) {

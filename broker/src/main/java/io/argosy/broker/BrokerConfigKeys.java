@@ -22,6 +22,7 @@ import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ListenAddressKeys;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerConfigKeys;
+import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.tls.ServerTlsConfig;
 import java.nio.file.Path;
@@ -510,8 +511,7 @@ final class BrokerConfigKeys {
     /** Returns a warning if the client port is open to the network and {@code client.openTo} is not set explicitly. */
     static Optional<String> openPortWarning(ResolvedConfig config) {
         String host = config.get(ServerConfigKeys.CLIENT_HOST);
-        return config.isDefault(CLIENT_ANONYMOUS_ACCESS_SCOPE)
-                        && !AdvertisedListenerCheck.isLoopback(new HostPort(host, 0))
+        return config.isDefault(CLIENT_ANONYMOUS_ACCESS_SCOPE) && !HostPortFormat.isLoopback(host)
                 ? Optional.of(config.origin(ServerConfigKeys.CLIENT_HOST) + ": client.host is " + host
                         + ": until access control is on, every client that can connect has all permissions. Set"
                         + " 'client.openTo: this-machine' to require a user for remote clients, or 'client.openTo:"

@@ -19,6 +19,7 @@ import io.argosy.server.config.ConfigValueType;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerConfigKeys;
+import io.argosy.wire.name.HostPortFormat;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -198,7 +199,7 @@ final class HostKeys {
     /** Warns of each port that other brokers need but that is still bound to the default loopback address. */
     static List<String> warnings(ResolvedConfig config) {
         boolean remote = HostEntry.processes(config.get(HOSTS)).stream()
-                .anyMatch(entry -> !AdvertisedListenerCheck.isLoopback(new HostPort(entry.host(), 0)));
+                .anyMatch(entry -> !HostPortFormat.isLoopback(entry.host()));
         return Stream.of(PEER_HOST, ADMIN_HOST)
                 .filter(key -> remote && config.isDefault(key))
                 .map(key -> config.origin(HOSTS) + ": the other hosts cannot reach this broker, because " + key.name()

@@ -1,7 +1,6 @@
 package io.argosy.cli.users;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.CommandFailure;
@@ -24,7 +23,6 @@ import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -171,7 +169,7 @@ public final class ClusterSettingsEditor {
 
     /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
     public ClusterSettings read() {
-        return parseSettings(newestSettings(readSettingsOfAllGroups()));
+        return SettingsVersions.parse(newestSettings(readSettingsOfAllGroups()));
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
@@ -229,19 +227,7 @@ public final class ClusterSettingsEditor {
                     + "). Their users were set up separately and cannot be merged. To keep the users of broker"
                     + " group GROUP and discard the others, run 'argosy cluster home GROUP --replace'");
         }
-        return copies.stream()
-                .flatMap(part -> part.table().stream())
-                .max(Comparator.comparing(SettingsTable::getStamp, SettingsVersions.ORDER));
-    }
-
-    private static ClusterSettings parseSettings(Optional<SettingsTable> table) {
-        try {
-            return table.isEmpty()
-                    ? ClusterSettings.getDefaultInstance()
-                    : ClusterSettings.parseFrom(table.get().getContent());
-        } catch (InvalidProtocolBufferException e) {
-            throw CommandFailure.failed("the settings of the cluster cannot be read: " + e.getMessage());
-        }
+        return SettingsVersions.newest(copies.stream().flatMap(part -> part.table().stream()));
     }
 
     /** Applies the edit, and waits briefly until all replicas have the new settings. */
@@ -258,7 +244,7 @@ public final class ClusterSettingsEditor {
             if (table.isEmpty() && !groupFailures.isEmpty()) {
                 throw groupFailures.get(0); // No settings were found, but an unreachable broker group may have them.
             }
-            ClusterSettings before = parseSettings(table);
+            ClusterSettings before = SettingsVersions.parse(table);
             boolean again = !sent.isEmpty();
             ClusterSettings next = sent.containsValue(before)
                     ? before

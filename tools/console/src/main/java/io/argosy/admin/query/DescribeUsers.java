@@ -2,21 +2,17 @@ package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
-import io.argosy.admin.CommandFailure;
 import io.argosy.admin.SettingsVersions;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.Grant;
-import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.TokenIssuer;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.TokenIssuers;
-import java.util.Comparator;
 import java.util.Locale;
 
 /** Reads who can log in and with which permissions, from the newest copy of the cluster settings. Needs a superuser. */
@@ -74,16 +70,9 @@ public record DescribeUsers() implements ClusterQuery.Admin<DescribeUsers.Result
     @Override
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         var request = DescribeSettingsRequest.getDefaultInstance();
-        SettingsTable newest = fanOut
-                .query(admin, admin.groups(), group -> admin.request(group, stub -> stub.describeSettings(request)))
-                .stream()
-                .map(part -> part.response().getTable())
-                .max(Comparator.comparing(SettingsTable::getStamp, SettingsVersions.ORDER))
-                .orElseThrow();
-        try {
-            return new Result(ClusterSettings.parseFrom(newest.getContent()));
-        } catch (InvalidProtocolBufferException e) {
-            throw CommandFailure.failed("cannot read the cluster's users; upgrade the console: " + e.getMessage());
-        }
+        var copies = fanOut.query(
+                admin, admin.groups(), group -> admin.request(group, stub -> stub.describeSettings(request)));
+        return new Result(SettingsVersions.parse(SettingsVersions.newest(
+                copies.stream().map(part -> part.response().getTable()))));
     }
 }

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** An issuer of the cluster, with its keys and its login rules. Immutable. */
@@ -48,14 +49,14 @@ final class TrustedIssuer {
         String person = TokenClaims.person(claims);
         String subject = TokenClaims.printable(claims.getSubject());
         // A rule for the subject hides all others even if its user is disabled, so that it can block one person.
-        List<User> matching = usersByRule.getOrDefault(
-                new Claim("sub", claims.getSubject()),
-                TokenClaims.matchable(claims).stream()
+        List<User> matching = Objects.requireNonNullElseGet(
+                usersByRule.get(new Claim("sub", claims.getSubject())),
+                () -> TokenClaims.matchable(claims).stream()
                         .flatMap(claim -> usersByRule.getOrDefault(claim, List.of()).stream())
                         .toList());
         if (matching.isEmpty()) {
             throw new TokenRejection("no login rule matches " + person + " (sub=" + subject
-                    + "); an operator adds one with" + " 'argosy user alter USER --login CLAIM=VALUE'");
+                    + "); an operator adds one with 'argosy user alter USER --login CLAIM=VALUE'");
         }
         List<String> active = names(matching.stream().filter(user -> !user.getDisabled()));
         if (active.isEmpty()) {
