@@ -103,7 +103,12 @@ public final class ChaosHistoryChecker {
 
     /** Records an election that took place shortly after the given time. */
     public synchronized void onLeaderChanged(long earliestNanos) {
-        fifoChecker.onLeaderChanged(earliestNanos - baseNanos);
+        fifoChecker.onLeasesShortened(earliestNanos - baseNanos);
+    }
+
+    /** Records that clients may have lost connections shortly after the given time. */
+    public synchronized void onConnectionsLost(long earliestNanos) {
+        fifoChecker.onLeasesShortened(earliestNanos - baseNanos);
     }
 
     public synchronized void onClientExit(long client, long nowNanos) {

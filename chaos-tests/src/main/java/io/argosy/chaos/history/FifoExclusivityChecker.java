@@ -14,8 +14,8 @@ import java.util.Set;
  * Times are nanoseconds since the start of the run.
  *
  * <p>A concurrent redelivery is allowed only in the cases that docs/concepts/consumers.md lists: the client was killed
- * or suspended, the message was delivered while a leader, connection or client was failing, or a failover shortened a
- * lease that the client cannot renew.
+ * or suspended, the message was delivered while a leader, connection or client was failing, or a failover or a lost
+ * connection shortened a lease that the client cannot renew.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class FifoExclusivityChecker {
@@ -36,7 +36,7 @@ final class FifoExclusivityChecker {
      */
     private static final long REDELIVERY_MIN_NANOS = 20 * SECOND;
 
-    /** A failover shortens the leases of this period to 30 s, unless the client renews them (ADR 27). */
+    /** A failover or a lost connection shortens the leases of this period to 30 s, unless they are renewed (ADR 27). */
     private static final long UNCONFIRMED_LEASE_WINDOW_NANOS = 90 * SECOND;
 
     private static final Set<ChaosConsumerGroup> GROUPS_WITHOUT_LEASE_RENEWAL =
@@ -64,7 +64,7 @@ final class FifoExclusivityChecker {
     private final Map<Long, Long> exitNanosByClient = new HashMap<>();
     private final Map<Long, List<Span>> pausesByClient = new HashMap<>();
     private final List<Span> faultPeriods = new ArrayList<>();
-    private final List<Long> leaderChangeTimesNanos = new ArrayList<>();
+    private final List<Long> leaseShorteningTimesNanos = new ArrayList<>();
     private long consumersStoppingNanos = Long.MAX_VALUE;
 
     void onDelivered(int group, long client, long id, long nowNanos) {
@@ -103,8 +103,8 @@ final class FifoExclusivityChecker {
         faultPeriods.add(new Span(fromNanos, toNanos));
     }
 
-    void onLeaderChanged(long earliestNanos) {
-        leaderChangeTimesNanos.add(earliestNanos);
+    void onLeasesShortened(long earliestNanos) {
+        leaseShorteningTimesNanos.add(earliestNanos);
     }
 
     /** Records that consumers are shutting down. Later deliveries are not checked. */
@@ -168,10 +168,10 @@ final class FifoExclusivityChecker {
         boolean wasOnItsWay = faultPeriods.stream()
                 .anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
         boolean leaseShortened = GROUPS_WITHOUT_LEASE_RENEWAL.contains(ChaosConsumerGroup.values()[work.delivery.group])
-                && leaderChangeTimesNanos.stream()
-                        .anyMatch(election -> election >= work.fromNanos
-                                && election - work.fromNanos <= UNCONFIRMED_LEASE_WINDOW_NANOS
-                                && nowNanos - election >= REDELIVERY_MIN_NANOS);
+                && leaseShorteningTimesNanos.stream()
+                        .anyMatch(shortened -> shortened >= work.fromNanos
+                                && shortened - work.fromNanos <= UNCONFIRMED_LEASE_WINDOW_NANOS
+                                && nowNanos - shortened >= REDELIVERY_MIN_NANOS);
         return gone || leaseShortened || (wasOnItsWay && nowNanos - work.fromNanos >= REDELIVERY_MIN_NANOS);
     }
 }

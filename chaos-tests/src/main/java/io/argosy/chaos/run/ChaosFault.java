@@ -22,7 +22,15 @@ record ChaosFault(String name, Kind kind, Action action) {
         VERSION,
         CLIENT,
         TOPIC,
-        BEYOND
+        BEYOND;
+
+        /** Returns whether such a fault can end a running client's connection without an election. */
+        boolean mayEndConnections() {
+            return switch (this) {
+                case KILL, POWER, NETWORK, DISK, DAMAGE, MEMBERS, VERSION, BEYOND -> true;
+                case PAUSE, CLOCK, TRANSFER, CLIENT, TOPIC -> false;
+            };
+        }
     }
 
     interface Action {

@@ -388,6 +388,9 @@ final class ChaosRunExecutor {
         tailer.catchUp();
         tailer.history()
                 .onFaultPeriod(startNanos - RESPONSE_DELAY_NANOS_MAX, System.nanoTime() + RESPONSE_DELAY_NANOS_MAX);
+        if (fault.kind().mayEndConnections()) {
+            tailer.history().onConnectionsLost(startNanos);
+        }
         InjectedFaultResult done = faultResult(fault, startNanos, healedNanos, context.leader() != leader, idle);
         injectedFaults.add(done);
         out.printf(

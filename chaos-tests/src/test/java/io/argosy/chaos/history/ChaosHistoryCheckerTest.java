@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -510,16 +511,19 @@ class ChaosHistoryCheckerTest {
         "OFFICIAL_ORDERED, 40, 48, 1",
         "OFFICIAL_ORDERED, 101, 132, 1"
     })
-    void failoverShortensOnlyRecentLeasesThatCannotBeRenewed(
-            ChaosConsumerGroup group, long electionSecond, long redeliverySecond, long violations) {
-        HistoryBuilder events = new HistoryBuilder().twoFifoMessages();
-        for (long millis : new long[] {10_000, redeliverySecond * 1000}) {
-            events.add(HistoryEvent.delivered(group, 0, 0, millis * NANOS_PER_MILLI, millis)
-                    .withClient(1));
-        }
-        events.history.onLeaderChanged(electionSecond * 1000 * NANOS_PER_MILLI);
+    void failoverOrLostConnectionShortensOnlyRecentLeasesThatCannotBeRenewed(
+            ChaosConsumerGroup group, long causeSecond, long redeliverySecond, long violations) {
+        for (ObjLongConsumer<ChaosHistoryChecker> cause : List.<ObjLongConsumer<ChaosHistoryChecker>>of(
+                ChaosHistoryChecker::onLeaderChanged, ChaosHistoryChecker::onConnectionsLost)) {
+            HistoryBuilder events = new HistoryBuilder().twoFifoMessages();
+            for (long millis : new long[] {10_000, redeliverySecond * 1000}) {
+                events.add(HistoryEvent.delivered(group, 0, 0, millis * NANOS_PER_MILLI, millis)
+                        .withClient(1));
+            }
+            cause.accept(events.history, causeSecond * 1000 * NANOS_PER_MILLI);
 
-        events.assertViolations(GuaranteeViolation.AT_ONCE, violations);
+            events.assertViolations(GuaranteeViolation.AT_ONCE, violations);
+        }
     }
 
     /** The consumer works on the first copy still when it is done with the second one. */
