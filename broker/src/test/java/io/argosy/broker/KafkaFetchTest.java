@@ -315,10 +315,11 @@ final class KafkaFetchTest {
                 // Later requests reach a follower that knows the new leader.
                 assertNamesLeader(
                         client.call(fetch("moved", id, from(0, 0)), 17), Errors.NOT_LEADER_OR_FOLLOWER, successor);
-                assertNamesLeader(
-                        client.call(fetch("", new Uuid(7, 7), from(0, 0)), 17),
-                        Errors.NOT_LEADER_OR_FOLLOWER,
-                        successor);
+                // An unknown topic may be on another broker group, whose terms are unrelated.
+                PartitionData unknown = partitions(client.call(fetch("", new Uuid(7, 7), from(0, 0)), 17))
+                        .get(0);
+                assertThat(errorOf(unknown)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+                assertThat(unknown.currentLeader().leaderEpoch()).isEqualTo(-1);
                 assertNamesLeader(
                         moved.call(fetch("moved", id, from(0, 0).setCurrentLeaderEpoch(oldEpoch)), 17),
                         Errors.FENCED_LEADER_EPOCH,
