@@ -111,7 +111,7 @@ class PlantedBugDetectionTest {
                         "leader/group/kafka/LocalOffsetService.java",
                         "progress.runAfterLeadershipConfirmed(completion, lookUp);",
                         "lookUp.run();",
-                        42),
+                        1_792_042),
                 new Fault(
                         Rule.DEPOSED,
                         "an entry that is appended before a request and applied after it confirms the leadership",
@@ -125,14 +125,14 @@ class PlantedBugDetectionTest {
                         "leader/consume/DeliveryLeadershipCheck.java",
                         "return subscriptions.leadershipConfirmation();",
                         "return CompletableFuture.completedFuture(null);",
-                        11_200_002),
+                        92),
                 new Fault(
                         Rule.NO_REDELIVERY,
                         "an acknowledgement succeeds before its shared commit",
                         "leader/consume/ReceiveAndAckService.java",
                         "shared.replicator().onSharedCommit(commitListener(() -> completion.complete(invalid), completion));",
                         "completion.complete(invalid);",
-                        985_602),
+                        3_136_002),
                 new Fault(
                         Rule.AT_LEAST_ONCE,
                         "a partly leased batch is delivered as stored",
@@ -293,14 +293,14 @@ class PlantedBugDetectionTest {
                         "leader/core/BackupFence.java",
                         "return EXEMPT_COMMANDS.contains(kind);",
                         "return true;",
-                        89_628),
+                        179_228),
                 new Fault(
                         Rule.BACKUP_FENCED,
                         "an idle broker group does not look for a seal",
                         "leader/backup/ArchiveSession.java",
                         "writer.refresh().recordNumber() == number",
                         "writer.head().recordNumber() == number",
-                        537_628),
+                        806_428),
                 new Fault(
                         Rule.FULL_SPEED,
                         "a success does not end the backoff",
@@ -328,7 +328,7 @@ class PlantedBugDetectionTest {
                         "state/release/ConditionalEnqueueApplier.java",
                         "}\n                first = i + 1;",
                         "} first = i;",
-                        1_254_402),
+                        18),
                 new Fault(
                         Rule.DELIVERED_LATER,
                         "the applier lets a trim delete waiting messages",
@@ -370,14 +370,14 @@ class PlantedBugDetectionTest {
                         "leader/leases/LeaseTable.java",
                         "if (redelivered.isPresent()) {",
                         "if (redelivered.isPresent() && !fifo) {",
-                        10_662_401),
+                        17_113_601),
                 new Fault(
                         Rule.DURABLE,
                         "a send whose outcome is unknown is acknowledged",
                         "leader/publish/MessagePublisher.java",
                         "outcomeUnknown = true",
                         "outcomeUnknown = false",
-                        13),
+                        985_613),
                 new Fault(
                         Rule.REJECTED,
                         "a stored message is reported as rejected",
@@ -461,7 +461,7 @@ class PlantedBugDetectionTest {
                         "state/queue/CompactBatchApplier.java",
                         "!pendingTable.markEnqueued(release.firstTicket() + i, entryTimeMillis)",
                         "(!pendingTable.markEnqueued(release.firstTicket() + i, entryTimeMillis) && i < 0)",
-                        179_247),
+                        448_047),
                 new Fault(
                         Rule.NOT_EARLY,
                         "a batch that is sent again waits twice",
@@ -573,7 +573,7 @@ class PlantedBugDetectionTest {
                         "state/group/QueueProgress.java",
                         "acked = new AckedOffsets(base);\n        leases.clear();\n        nextOffset = base;",
                         "acked = new AckedOffsets(base / 2);\n        leases.clear();\n        nextOffset = base / 2;",
-                        5),
+                        2_150_405),
                 new Fault(
                         Rule.PAUSED,
                         "a pause begins when it should end",
@@ -650,7 +650,7 @@ class PlantedBugDetectionTest {
                         "leader/history/QuorumWait.java",
                         "> voters.size() / 2",
                         "> 0",
-                        1_165_029),
+                        1_523_429),
                 new Fault(
                         Rule.FILE_MAJORITY,
                         "a replica confirms a file whose name is not durable",
@@ -664,7 +664,7 @@ class PlantedBugDetectionTest {
                         "state/history/HistoryTable.java",
                         "compactions.put(progress.topicId(), progress);",
                         "",
-                        1_582),
+                        1_166_382),
                 new Fault(
                         Rule.REVIVED,
                         "a pass removes tombstones, but skips the oldest file",
@@ -811,7 +811,7 @@ class PlantedBugDetectionTest {
                         "state/group/DeletionCounts.java",
                         "if (!delivered) {",
                         "if (!delivered && !(change instanceof ProgressChange.Advanced)) {",
-                        34),
+                        358_434),
                 new Fault(
                         Rule.COUNTED,
                         "a restart or a snapshot loses the counts",
@@ -902,7 +902,7 @@ class PlantedBugDetectionTest {
                         "state/transaction/OpenTransactions.java",
                         "if (commits) {",
                         "if (true) {",
-                        20),
+                        89_620),
                 new Fault(
                         Rule.TXN_COMPLETE,
                         "an aborted record replaces the committed value of its key",
