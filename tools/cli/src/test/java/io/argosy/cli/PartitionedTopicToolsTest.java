@@ -253,18 +253,30 @@ final class PartitionedTopicToolsTest extends GrowingCluster {
     @Order(7)
     @LongRun
     void noKeyMovesWhileTheOwnerIsDownAndAllOtherServersRestart() throws Exception {
+        // The long run omits the other tests, and so their topics.
+        createTopic("keyed --pin --queues 2 --broker-group g2");
+        ok("topic spread keyed");
+        ok("topic alter keyed --queues +2");
+        try (var client = operator()) {
+            var compacted = new TopicOptions().queues(4).cleanupPolicy(TopicOptions.CleanupPolicy.COMPACT);
+            client.admin().createTopic("rates", compacted.pinTo("g2", "g1"));
+        }
+        awaitPartitions("keyed", 4);
+        awaitPartitions("rates", 4);
+        ok("produce rates --tombstone --key b --queue 3");
+
         kill("g2", "g1");
         requireNonNull(brokers.remove("g1")).close();
         restartNameServer();
         start(1);
         awaitAllLeaders();
-        assertThat(ProducerQueueList.from(nameServerAddress(), "narrow")).isEqualTo(BOTH);
-        assertThat(ProducerQueueList.from(address(), "narrow")).isEqualTo(BOTH);
+        assertThat(ProducerQueueList.from(nameServerAddress(), "keyed")).isEqualTo(BOTH);
+        assertThat(ProducerQueueList.from(address(), "keyed")).isEqualTo(BOTH);
         try (var client = client("g1")) {
-            assertThat(client.queues("prices")).extracting(QueueRef::group).containsExactly("g2", "g1", "g2", "g1");
+            assertThat(client.queues("rates")).extracting(QueueRef::group).containsExactly("g2", "g1", "g2", "g1");
         }
-        ok("consume prices --queue 3 --from -1 --count 1");
-        ok("produce prices --tombstone --key a --queue 3").assertOutContains("partition 3");
+        ok("consume rates --queue 3 --from -1 --count 1");
+        ok("produce rates --tombstone --key a --queue 3").assertOutContains("partition 3");
         assertThat(run("cluster status -o json").out()).contains("PART_MISSING").doesNotContain("PART_WITHOUT_OWNER");
     }
 }
