@@ -176,7 +176,8 @@ class RestoreTest {
             site.restoreAll(Optional.of(times.get(2))).awaitRestores("ready");
             site.stopAll();
             for (int round : new int[] {0, 2, 1}) {
-                site.restoreAll(Optional.of(times.get(round))).promote("--copy");
+                // The primary may have had a trim pending at that time, which the restored broker group then performs.
+                site.restoreAll(Optional.of(times.get(round))).promote("--copy", "--accept-loss", "oldest-messages");
                 try (ArgosyClient client = site.client()) {
                     assertIsTailOf(read(client, "orders"), histories.get(round));
                     assertThat(read(client, "invoices"))
