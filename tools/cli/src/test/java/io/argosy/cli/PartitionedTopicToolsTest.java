@@ -72,16 +72,7 @@ final class PartitionedTopicToolsTest extends GrowingCluster {
     @Test
     @Order(1)
     void keysReachThePartitionsThatKafkaChooses() throws Exception {
-        try (var client = operator()) {
-            client.admin()
-                    .createTopic(
-                            "prices",
-                            new TopicOptions()
-                                    .queues(4)
-                                    .pinTo("g2", "g1")
-                                    .cleanupPolicy(TopicOptions.CleanupPolicy.COMPACT));
-        }
-        awaitPartitions("prices", 4);
+        createCompactedTopic("prices");
         assertThat(hosts("prices")).containsExactly("g2", "g1", "g2", "g1");
         try (var client = client("g1");
                 var producer = client.producer().build();
@@ -257,12 +248,8 @@ final class PartitionedTopicToolsTest extends GrowingCluster {
         createTopic("keyed --pin --queues 2 --broker-group g2");
         ok("topic spread keyed");
         ok("topic alter keyed --queues +2");
-        try (var client = operator()) {
-            var compacted = new TopicOptions().queues(4).cleanupPolicy(TopicOptions.CleanupPolicy.COMPACT);
-            client.admin().createTopic("rates", compacted.pinTo("g2", "g1"));
-        }
         awaitPartitions("keyed", 4);
-        awaitPartitions("rates", 4);
+        createCompactedTopic("rates");
         ok("produce rates --tombstone --key b --queue 3");
 
         kill("g2", "g1");
@@ -278,5 +265,13 @@ final class PartitionedTopicToolsTest extends GrowingCluster {
         ok("consume rates --queue 3 --from -1 --count 1");
         ok("produce rates --tombstone --key a --queue 3").assertOutContains("partition 3");
         assertThat(run("cluster status -o json").out()).contains("PART_MISSING").doesNotContain("PART_WITHOUT_OWNER");
+    }
+
+    private void createCompactedTopic(String name) throws Exception {
+        try (var client = operator()) {
+            var compacted = new TopicOptions().queues(4).cleanupPolicy(TopicOptions.CleanupPolicy.COMPACT);
+            client.admin().createTopic(name, compacted.pinTo("g2", "g1"));
+        }
+        awaitPartitions(name, 4);
     }
 }

@@ -72,6 +72,10 @@ final class ConsoleApiHandler {
 
     record JsonResponse(int status, ObjectNode body) {
 
+        static JsonResponse empty() {
+            return new JsonResponse(200, JsonDocuments.newObject());
+        }
+
         static JsonResponse error(int status, String text) {
             return new JsonResponse(status, JsonDocuments.newObject().put("error", text));
         }

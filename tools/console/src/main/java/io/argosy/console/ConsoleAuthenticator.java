@@ -182,13 +182,13 @@ final class ConsoleAuthenticator {
 
     JsonResponse switchUser(Session session, JsonNode request) {
         session.login().switchUser(request.path("user").asText());
-        return new JsonResponse(200, JsonDocuments.newObject());
+        return JsonResponse.empty();
     }
 
     JsonResponse logOut(HttpExchange exchange, Session session) {
         sessions.endSession(exchange, session);
         session.login().logOut();
-        return new JsonResponse(200, JsonDocuments.newObject());
+        return JsonResponse.empty();
     }
 
     private static JsonResponse reportingFailure(Supplier<JsonResponse> step) {

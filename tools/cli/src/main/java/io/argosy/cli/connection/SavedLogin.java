@@ -54,10 +54,9 @@ public final class SavedLogin {
 
     /** Returns a valid access token, and renews it first if that is due. */
     public String accessToken() {
-        LoginTokens tokens =
-                cached.filter(own -> Instant.now().isBefore(own.renewAt())).orElseGet(this::readAndRenew);
-        cached = Optional.of(tokens);
-        return tokens.accessToken();
+        return cached.filter(own -> Instant.now().isBefore(own.renewAt()))
+                .orElseGet(this::readAndRenew)
+                .accessToken();
     }
 
     private LoginTokens readAndRenew() {
@@ -66,7 +65,8 @@ public final class SavedLogin {
                     CommandFailure.rejected("you are not logged in at " + settings.issuer() + "; run 'argosy login'"));
             try {
                 LoginTokens current = client.renewIfDue(saved);
-                return current.equals(saved) ? saved : write(current);
+                cached = Optional.of(current.equals(saved) ? saved : write(current));
+                return current;
             } catch (CommandFailure e) {
                 throw e.isRejected() ? CommandFailure.rejected(e.getMessage() + "; run 'argosy login'") : e;
             }
