@@ -15,12 +15,14 @@ import java.util.UUID;
  * @param restoredTimeline the timeline that the replica has replayed
  * @param currentTimeline the timeline that the original broker group writes or last wrote, which a take-over seals
  * @param highestTerm the highest Raft term in any readable timeline
+ * @param hasOwnSeal whether the restored broker group has sealed any readable timeline
  * @param ambiguousTimelineReason why another timeline could be the current one; empty if none can
  */
 record BackupView(
         Timeline restoredTimeline,
         Timeline currentTimeline,
         long highestTerm,
+        boolean hasOwnSeal,
         Optional<String> ambiguousTimelineReason) {
 
     /** Reads the backup for the restored broker group {@code self}. */
@@ -29,17 +31,20 @@ record BackupView(
                 .orElseThrow(() -> new IOException("restore.from does not contain timeline " + restoredId));
         JournalHead head = restored.head();
         long highestTerm = head.lastPosition().term();
+        boolean hasOwnSeal = head.isSealedBy(self);
         try {
             for (Timeline timeline : archive.timelines()) {
                 highestTerm =
                         Math.max(highestTerm, timeline.head().lastPosition().term());
+                hasOwnSeal |= timeline.head().isSealedBy(self);
             }
             Timeline current = head.seal().isEmpty()
                     ? restored
                     : currentTimeline(archive, self).orElse(restored);
-            return new BackupView(restored, current, highestTerm, Optional.empty());
+            return new BackupView(restored, current, highestTerm, hasOwnSeal, Optional.empty());
         } catch (ArchiveException e) {
-            return new BackupView(restored, restored, highestTerm, Optional.of(BackupReplayer.describeFailure(e)));
+            return new BackupView(
+                    restored, restored, highestTerm, hasOwnSeal, Optional.of(BackupReplayer.describeFailure(e)));
         }
     }
 

@@ -59,9 +59,8 @@ record Promoter(
             requireSamePromotion(request);
             return PromotionReport.getDefaultInstance();
         }
-        PromotionReport report = runChecks(request, () -> peers).report();
-        return report.toBuilder()
-                .setFenced(report.getFenced() || file.record().getFenced())
+        return runChecks(request, () -> peers).report().toBuilder()
+                .setFenced(file.record().getFenced())
                 .build();
     }
 
@@ -127,7 +126,7 @@ record Promoter(
                     () -> replayer.progress().state() == RestoreState.RESTORE_STATE_FAILED
                             ? dependencies.peers().queryState(true)
                             : paused));
-            if (request.getTakeOver() && !checked.report().getFenced()) {
+            if (request.getTakeOver() && !checked.isCurrentTimelineSealed()) {
                 throw new PromotionRejectedException("the backup changed during the promotion, and its current timeline"
                         + " is not sealed: run the command again"
                         + (file.record().getFenced()
@@ -146,13 +145,20 @@ record Promoter(
         ReplayResult replayed = replayer.catchUp();
         requireReplayedData(replayed.progress());
         List<Peer> responses = peers.get();
-        return new PromotionChecks(
+        Result checked = new PromotionChecks(
                         inspector,
                         request,
                         file.membership().orElseThrow(),
                         replayed,
                         agreement.memberStates(responses))
                 .run(responses);
+        recordSeal(checked.report().getFenced());
+        return checked;
+    }
+
+    /** Remembers a seal permanently, because the store can become unreachable or get a newer timeline. */
+    private void recordSeal(boolean isSealed) throws IOException {
+        file.update(record -> record.setFenced(record.getFenced() || isSealed));
     }
 
     /** Rejects the request if the replica has no data that could be checked. */
@@ -160,27 +166,25 @@ record Promoter(
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED
                 && (dependencies.config().targetTime().isPresent()
                         || progress.position().map(LogPosition::index).orElse(0L) == 0)) {
-            throw rejection("the replay has stopped: " + progress.problem(), false);
+            throw rejection("the replay has stopped: " + progress.problem());
         }
         if (progress.state() == RestoreState.RESTORE_STATE_REPLAYING
                 || progress.position().isEmpty()) {
             throw rejection(
-                    "the replay is at " + progress.percent() + " %: wait until 'argosy backup status' shows its end",
-                    false);
+                    "the replay is at " + progress.percent() + " %: wait until 'argosy backup status' shows its end");
         }
     }
 
     private Result requireChecksPassed(Result checked) throws PromotionRejectedException {
         Optional<String> failures = PromotionReports.describeFailures(checked.report());
         if (failures.isPresent()) {
-            throw rejection(failures.get(), checked.report().getFenced());
+            throw rejection(failures.get());
         }
         return checked;
     }
 
-    private PromotionRejectedException rejection(String reason, boolean fenced) {
-        return new PromotionRejectedException(
-                fenced || file.record().getFenced() ? reason + "; " + FENCED_NOTICE : reason);
+    private PromotionRejectedException rejection(String reason) {
+        return new PromotionRejectedException(file.record().getFenced() ? reason + "; " + FENCED_NOTICE : reason);
     }
 
     /**
@@ -196,7 +200,7 @@ record Promoter(
             JournalHead head = request.getExpectedMark().isEmpty()
                     ? archive.seal(timeline, seal)
                     : archive.sealIfHandOverActive(HandOverMark.parse(request.getExpectedMark()), seal);
-            file.update(record -> record.setFenced(head.isSealedBy(self)));
+            recordSeal(head.isSealedBy(self));
         } catch (IOException e) {
             throw new IOException(
                     BackupReplayer.describeFailure(e)

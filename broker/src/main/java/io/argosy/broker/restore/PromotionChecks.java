@@ -53,6 +53,7 @@ final class PromotionChecks {
      *
      * @param backup empty if the backup is unreadable
      * @param newerUserSettings the users and permissions that replace the replayed ones
+     * @param isCurrentTimelineSealed whether this broker group has sealed the timeline that a take-over must seal
      * @param nowMillis the time on which the replicas agree
      */
     record Result(
@@ -61,6 +62,7 @@ final class PromotionChecks {
             LogPosition logEnd,
             Optional<BackupView> backup,
             Optional<ReplaceClusterSettings> newerUserSettings,
+            boolean isCurrentTimelineSealed,
             long nowMillis) {}
 
     private final RestoringReplica.Dependencies dependencies;
@@ -130,19 +132,26 @@ final class PromotionChecks {
                 .setTimeline(replayResult.timeline())
                 .setEndIndex(logEnd.index())
                 .setEndMillis(logEnd.timeMillis())
-                .setFenced(isFenced());
+                .setFenced(backup.filter(BackupView::hasOwnSeal).isPresent());
         checkTransactions().ifPresent(check -> report.addChecks(check.setName(TRANSACTIONS_CHECK_NAME)));
         checkSalvageLoss().ifPresent(check -> report.addChecks(check.setName("salvage")));
         config.targetTime()
                 .ifPresent(time -> report.addChecks(checkRestoreTime(time).setName("restore-time")));
-        return new Result(report.build(), replayResult, logEnd, backup, newerUserSettings, nowMillis());
+        return new Result(
+                report.build(),
+                replayResult,
+                logEnd,
+                backup,
+                newerUserSettings,
+                isCurrentTimelineSealed(),
+                nowMillis());
     }
 
     private boolean hasReplayFailed() {
         return replayResult.progress().state() == RestoreState.RESTORE_STATE_FAILED;
     }
 
-    private boolean isFenced() {
+    private boolean isCurrentTimelineSealed() {
         return backup.filter(view -> view.currentTimeline().head().isSealedBy(membership.groupUuid()))
                 .isPresent();
     }
@@ -246,7 +255,7 @@ final class PromotionChecks {
         BackupView view = backup.get();
         JournalHead head = (chosen ? view.restoredTimeline() : view.currentTimeline()).head();
         // Before the seal, the primary may have uploaded more since the replay caught up.
-        boolean follows = !isFenced()
+        boolean follows = !isCurrentTimelineSealed()
                 && !hasReplayFailed()
                 && BackupReplayer.containsRange(
                         head, logEnd.index(), head.lastPosition().index());
@@ -321,7 +330,7 @@ final class PromotionChecks {
             return failedCheck(backupUnreadableReason() + copy);
         }
         JournalHead current = backup.get().currentTimeline().head();
-        if (current.seal().isPresent() && !isFenced()) {
+        if (current.seal().isPresent() && !isCurrentTimelineSealed()) {
             return failedCheck(backupSealedReason(current));
         }
         try {
@@ -380,7 +389,7 @@ final class PromotionChecks {
                         + " restore.from, or give this cluster its own backup.url");
             }
         }
-        return passedCheck((isFenced() ? "has fenced" : "fences") + " broker group "
+        return passedCheck((isCurrentTimelineSealed() ? "has fenced" : "fences") + " broker group "
                 + current.owner().groupUuid()
                 + (sameStore ? "" : "; the backup continues in another store, because backup.url differs"));
     }

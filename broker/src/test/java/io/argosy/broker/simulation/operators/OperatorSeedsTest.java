@@ -98,6 +98,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void promotionReportsAnUnconfirmedSealOfAnEarlierTimeline() {
+        assertThat(runWithoutViolation(89_991_216).describe())
+                .containsSubsequence("the seal may have been written", "has the new timeline", "primary is fenced");
+    }
+
+    @Test
     void restoreToTheTimeOfATakeOverMayUseALaterTimeline() {
         assertThat(runWithoutViolation(247_659_168).describe())
                 .containsSubsequence("promoted at entry 13", "promoted at entry 29", "promoted at entry 18");
