@@ -15,7 +15,16 @@ final class ConnectionScenarios {
     private static void roundTrip(Context c, Object... settings) throws Exception {
         c.newProducer(settings).send(c.message("a"));
         Inbox inbox = new Inbox();
-        c.push(inbox.failing(1, message -> message.getReconsumeTimes() == 0), settings);
+        var consumer = c.push(inbox.failing(1, message -> message.getReconsumeTimes() == 0), settings);
+        if (List.of(settings).contains("useHeartbeatV2")) {
+            // The client skips the full heartbeat after a rebalance while another heartbeat is in flight. Later V2
+            // heartbeats omit the subscription, so RocketMQ would never learn its new version.
+            Object client = consumer.getDefaultMQPushConsumerImpl().getmQClientFactory();
+            Wait.until("the retry", () -> {
+                Settings.call(client, "sendHeartbeatToAllBrokerWithLockV2", true);
+                return inbox.names().contains("a#1");
+            });
+        }
         c.observe("deliveries", inbox.until("a#1"));
         c.observe("topics", inbox.all().stream().map(Inbox.Delivery::topic).toList());
     }

@@ -48,6 +48,8 @@ public final class TwoBrokers {
 
     private List<String> run() throws Exception {
         admin.start();
+        // A broker whose first registration has timed out registers up to 30 seconds after its start.
+        await("the cluster", () -> admin.examineBrokerClusterInfo().getBrokerAddrTable().size(), 2);
         updateTopic("plain" + CLUSTER);
         for (String topic : List.of("ordered", "without-o", "o-false", "conf-deleted")) {
             updateTopic(topic + " -o true" + CLUSTER);
@@ -167,15 +169,17 @@ public final class TwoBrokers {
     }
 
     private void awaitBrokers(String topic, int count) throws InterruptedException {
+        await("the route of " + topic, () -> admin.examineTopicRouteInfo(topic).getQueueDatas().size(), count);
+    }
+
+    private void await(String what, Callable<?> brokerCount, int count) throws InterruptedException {
         for (int attempt = 0; attempt < 300; attempt++) {
-            if (outcomeOf(() ->
-                            admin.examineTopicRouteInfo(topic).getQueueDatas().size())
-                    .equals(Integer.toString(count))) {
+            if (outcomeOf(brokerCount).equals(Integer.toString(count))) {
                 return;
             }
             Thread.sleep(300);
         }
-        throw new IllegalStateException("the route of " + topic + " never had " + count + " brokers");
+        throw new IllegalStateException(what + " never had " + count + " brokers");
     }
 
     private String updateTopic(String topicAndOptions) throws Exception {
