@@ -15,7 +15,7 @@ Usage: scripts/bench-compare.sh [--parts PART,...] [--systems SYSTEM,...] [--bas
 
 Warms up each system, measures the systems in alternating rounds, and updates the benchmark pages and both READMEs.
 scripts/bench.sh publishes nothing.
-The published parts take about two and a half hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
+The published parts take about three hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
 
   --parts P,...        run only these parts (default: all of the following except kafka-transactions, leader-kill and fifo-pause)
                          throughput        batched sends of 1 KiB, 100 B and 10 B against Kafka, and the disk's write limit

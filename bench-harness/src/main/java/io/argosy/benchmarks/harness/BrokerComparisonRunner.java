@@ -96,7 +96,7 @@ final class BrokerComparisonRunner {
     private static final int FAILURES_MAX = 2;
     private static final long BACKLOG_MESSAGES = 1_000_000;
     private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
-    private static final int TOOL_WARM_UP_READS = 8;
+    private static final int WARM_UP_READS = 8;
 
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.atLeast(20);
@@ -208,8 +208,13 @@ final class BrokerComparisonRunner {
     }
 
     private static WarmUpPolicy fullWarmUp(String name) {
-        // Erlang compiles code when it loads it.
-        return name.equals(RABBITMQ) ? SHORT_WARM_UP : WarmUpPolicy.atLeast(180);
+        return switch (name) {
+            // Erlang compiles code when it loads it.
+            case RABBITMQ -> SHORT_WARM_UP;
+            // The CPU time per message stays level for minutes before it falls by half.
+            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.between(600, 900);
+            default -> WarmUpPolicy.atLeast(180);
+        };
     }
 
     /** Returns the workload of batched 1 KiB messages, which is also the first warm-up for other send workloads. */
@@ -309,12 +314,18 @@ final class BrokerComparisonRunner {
                 candidate.system.run(
                         LoadWorkerRequest.fillBacklog(backlog, (long) (TOOL_BACKLOG_MESSAGES * settings.scaleFactor)));
             }
-            double reads = round > 0 ? 1 : TOOL_WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor;
-            for (int i = 0; i < reads; i++) {
-                measure(row, candidate, round, LoadWorkerRequest.drainBacklog(backlog));
-            }
+            measureReading(row, candidate, backlog, round);
             deleteTopicAfterLastRound(candidate, round);
         });
+    }
+
+    /** Reads the backlog once, or several times as a warm-up. */
+    private void measureReading(ComparisonWorkload row, Candidate candidate, Workload backlog, int round)
+            throws IOException, InterruptedException {
+        double reads = round > 0 ? 1 : WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor;
+        for (int i = 0; i < reads; i++) {
+            measure(row, candidate, round, LoadWorkerRequest.drainBacklog(backlog));
+        }
     }
 
     private void measureEndToEnd(ComparisonWorkload row, String... names) throws IOException, InterruptedException {
@@ -383,7 +394,7 @@ final class BrokerComparisonRunner {
         ComparedSystem system = paced.system;
         system.run(LoadWorkerRequest.fillBacklog(backlog, (long) (BACKLOG_MESSAGES * settings.scaleFactor)));
         system.awaitIdle();
-        measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drainBacklog(backlog));
+        measureReading(ComparisonWorkload.DRAIN, paced, backlog, round);
         var request = LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5));
         measure(ComparisonWorkload.LATENCY_DURING_DRAIN, paced, round, request);
         system.run(LoadWorkerRequest.deleteTopic(backlog));

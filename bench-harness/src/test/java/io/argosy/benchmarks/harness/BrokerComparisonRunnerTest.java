@@ -143,6 +143,13 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
+    void rocketMqWarmsUpForTenMinutesEvenIfItsCpuTimeIsLevel() throws Exception {
+        assertThat(run(Part.REMOTING).linesMatching(Kind.WARM_UP, ComparisonWorkload.SINGLE_SENDS, "rocketmq"))
+                .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
+                .containsExactly(600.0);
+    }
+
+    @Test
     void runningClustersStopBeforeTheDelayStartsAndEnds() throws Exception {
         run(Part.DELAY, Part.CONSUME);
 
