@@ -337,9 +337,8 @@ final class BackupReplayer implements Closeable {
                 || !containsRange(
                         timeline.head(), openStore().lastIndex(), plan.end().index())) {
             // The promotion checks do not run during a replay, but a rejection must still report the seal.
-            if (timeline.head().isSealedBy(file.membership().orElseThrow().groupUuid())) {
-                file.update(record -> record.setFenced(true));
-            }
+            file.recordSeal(
+                    timeline.head().isSealedBy(file.membership().orElseThrow().groupUuid()));
             if (!mayInstall) {
                 if (checkpointInstallFailure.isPresent()) {
                     throw new IOException(

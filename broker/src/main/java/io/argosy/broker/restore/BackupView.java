@@ -65,6 +65,10 @@ record BackupView(
                 .or(() -> newest);
     }
 
+    boolean isCurrentTimelineSealedBy(UUID group) {
+        return currentTimeline.head().isSealedBy(group);
+    }
+
     boolean restoresCurrentTimeline() {
         return restoredTimeline.id().equals(currentTimeline.id());
     }

@@ -126,7 +126,11 @@ record Promoter(
                     () -> replayer.progress().state() == RestoreState.RESTORE_STATE_FAILED
                             ? dependencies.peers().queryState(true)
                             : paused));
-            if (request.getTakeOver() && !checked.isCurrentTimelineSealed()) {
+            UUID self = file.membership().orElseThrow().groupUuid();
+            if (request.getTakeOver()
+                    && checked.backup()
+                            .filter(view -> view.isCurrentTimelineSealedBy(self))
+                            .isEmpty()) {
                 throw new PromotionRejectedException("the backup changed during the promotion, and its current timeline"
                         + " is not sealed: run the command again"
                         + (file.record().getFenced()
@@ -152,13 +156,8 @@ record Promoter(
                         replayed,
                         agreement.memberStates(responses))
                 .run(responses);
-        recordSeal(checked.report().getFenced());
+        file.recordSeal(checked.report().getFenced());
         return checked;
-    }
-
-    /** Remembers a seal permanently, because the store can become unreachable or get a newer timeline. */
-    private void recordSeal(boolean isSealed) throws IOException {
-        file.update(record -> record.setFenced(record.getFenced() || isSealed));
     }
 
     /** Rejects the request if the replica has no data that could be checked. */
@@ -200,7 +199,7 @@ record Promoter(
             JournalHead head = request.getExpectedMark().isEmpty()
                     ? archive.seal(timeline, seal)
                     : archive.sealIfHandOverActive(HandOverMark.parse(request.getExpectedMark()), seal);
-            recordSeal(head.isSealedBy(self));
+            file.recordSeal(head.isSealedBy(self));
         } catch (IOException e) {
             throw new IOException(
                     BackupReplayer.describeFailure(e)

@@ -53,7 +53,6 @@ final class PromotionChecks {
      *
      * @param backup empty if the backup is unreadable
      * @param newerUserSettings the users and permissions that replace the replayed ones
-     * @param isCurrentTimelineSealed whether this broker group has sealed the timeline that a take-over must seal
      * @param nowMillis the time on which the replicas agree
      */
     record Result(
@@ -62,7 +61,6 @@ final class PromotionChecks {
             LogPosition logEnd,
             Optional<BackupView> backup,
             Optional<ReplaceClusterSettings> newerUserSettings,
-            boolean isCurrentTimelineSealed,
             long nowMillis) {}
 
     private final RestoringReplica.Dependencies dependencies;
@@ -137,14 +135,7 @@ final class PromotionChecks {
         checkSalvageLoss().ifPresent(check -> report.addChecks(check.setName("salvage")));
         config.targetTime()
                 .ifPresent(time -> report.addChecks(checkRestoreTime(time).setName("restore-time")));
-        return new Result(
-                report.build(),
-                replayResult,
-                logEnd,
-                backup,
-                newerUserSettings,
-                isCurrentTimelineSealed(),
-                nowMillis());
+        return new Result(report.build(), replayResult, logEnd, backup, newerUserSettings, nowMillis());
     }
 
     private boolean hasReplayFailed() {
@@ -152,7 +143,7 @@ final class PromotionChecks {
     }
 
     private boolean isCurrentTimelineSealed() {
-        return backup.filter(view -> view.currentTimeline().head().isSealedBy(membership.groupUuid()))
+        return backup.filter(view -> view.isCurrentTimelineSealedBy(membership.groupUuid()))
                 .isPresent();
     }
 

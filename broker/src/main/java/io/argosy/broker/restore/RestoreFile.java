@@ -104,4 +104,9 @@ public final class RestoreFile {
         disk.syncDirectory(directory);
         record = changed;
     }
+
+    /** Remembers a seal permanently, because the store can become unreachable or get a newer timeline. */
+    void recordSeal(boolean isSealed) throws IOException {
+        update(changed -> changed.setFenced(changed.getFenced() || isSealed));
+    }
 }
