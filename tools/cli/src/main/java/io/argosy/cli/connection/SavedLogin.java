@@ -74,13 +74,13 @@ public final class SavedLogin {
     }
 
     public void save(LoginTokens tokens) {
-        cached = Optional.of(whileLocked(() -> write(tokens)));
+        whileLocked(() -> write(tokens));
     }
 
     /** Deletes the file, and returns the tokens that it held. */
     public Optional<LoginTokens> delete() {
-        cached = Optional.empty();
         return whileLocked(() -> {
+            cached = Optional.empty();
             Optional<LoginTokens> saved = read();
             Files.deleteIfExists(file);
             return saved;
@@ -124,6 +124,7 @@ public final class SavedLogin {
                 .put("expiresAt", tokens.expiresAt().toEpochMilli());
         Path next = Files.createTempFile(directory, ".login", ".new"); // Only its owner can read such a file.
         Files.move(Files.writeString(next, json.toString()), file, StandardCopyOption.ATOMIC_MOVE);
+        cached = Optional.of(tokens);
         return tokens;
     }
 }
