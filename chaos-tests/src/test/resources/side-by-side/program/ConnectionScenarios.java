@@ -1,6 +1,7 @@
 import java.util.List;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.message.Message;
@@ -13,18 +14,18 @@ final class ConnectionScenarios {
 
     /** Sends a message, fails its first delivery and receives its retry, with the same settings on both clients. */
     private static void roundTrip(Context c, Object... settings) throws Exception {
-        c.newProducer(settings).send(c.message("a"));
         Inbox inbox = new Inbox();
-        var consumer = c.push(inbox.failing(1, message -> message.getReconsumeTimes() == 0), settings);
-        if (List.of(settings).contains("useHeartbeatV2")) {
-            // The client skips the full heartbeat after a rebalance while another heartbeat is in flight. Later V2
-            // heartbeats omit the subscription, so RocketMQ would never learn its new version.
-            Object client = consumer.getDefaultMQPushConsumerImpl().getmQClientFactory();
-            Wait.until("the retry", () -> {
-                Settings.call(client, "sendHeartbeatToAllBrokerWithLockV2", true);
-                return inbox.names().contains("a#1");
-            });
-        }
+        sendAndFailFirstDelivery(c, inbox, settings);
+        observeRetry(c, inbox);
+    }
+
+    private static DefaultMQPushConsumer sendAndFailFirstDelivery(Context c, Inbox inbox, Object... settings)
+            throws Exception {
+        c.newProducer(settings).send(c.message("a"));
+        return c.push(inbox.failing(1, message -> message.getReconsumeTimes() == 0), settings);
+    }
+
+    private static void observeRetry(Context c, Inbox inbox) throws Exception {
         c.observe("deliveries", inbox.until("a#1"));
         c.observe("topics", inbox.all().stream().map(Inbox.Delivery::topic).toList());
     }
@@ -91,7 +92,17 @@ final class ConnectionScenarios {
     @Scenario(since5 = true)
     static void heartbeatV2(Context c) throws Exception {
         c.createTopic(1);
-        roundTrip(c, "useHeartbeatV2", true, "enableHeartbeatChannelEventListener", false);
+        Inbox inbox = new Inbox();
+        var consumer = sendAndFailFirstDelivery(
+                c, inbox, "useHeartbeatV2", true, "enableHeartbeatChannelEventListener", false);
+        // The client skips the full heartbeat after a rebalance while another heartbeat is in flight. Later V2
+        // heartbeats omit the subscription, so RocketMQ would never learn its new version.
+        Object client = consumer.getDefaultMQPushConsumerImpl().getmQClientFactory();
+        Wait.until("the retry", () -> {
+            Settings.call(client, "sendHeartbeatToAllBrokerWithLockV2", true);
+            return inbox.names().contains("a#1");
+        });
+        observeRetry(c, inbox);
     }
 
     @Scenario(since5 = true)
