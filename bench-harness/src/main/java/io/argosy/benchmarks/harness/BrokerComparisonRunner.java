@@ -97,11 +97,12 @@ final class BrokerComparisonRunner {
     private static final long BACKLOG_MESSAGES = 1_000_000;
     private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
     private static final int WARM_UP_READS = 8;
+    private static final int WARM_UP_IN_FLIGHT_MIN = 16;
 
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.atLeast(20);
 
-    /** The same, if the new workload needs further code, such as that of a consumer. */
+    /** The same, if the new workload runs other code, such as that of a consumer or for much smaller messages. */
     private static final WarmUpPolicy MEDIUM_WARM_UP = WarmUpPolicy.atLeast(45);
 
     private final Map<String, ComparedSystem> systems;
@@ -249,27 +250,19 @@ final class BrokerComparisonRunner {
         runInterleaved(row, candidates, (candidate, round) -> {
             warmUp(row, candidate);
             warmUpAndMeasureProducing(
-                    row, candidate.with(candidate.workload.withBodyBytes(bodyBytes), SHORT_WARM_UP), round, 8);
+                    row, candidate.with(candidate.workload.withBodyBytes(bodyBytes), MEDIUM_WARM_UP), round, 8);
         });
     }
 
     /** Measures each candidate's workload. Deletes the topics before and after it, to limit the disk space. */
     private void measureOnNewTopic(ComparisonWorkload row, List<Candidate> candidates)
             throws IOException, InterruptedException {
-        runInterleaved(row, candidates, (candidate, round) -> {
+        runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
             if (round == 0 && candidate.name.equals(KAFKA)) {
                 candidate.system.run(LoadWorkerRequest.deleteTopic(batched(KAFKA)));
             }
             warmUpAndMeasureProducing(row, candidate, round, 8);
-            deleteTopicAfterLastRound(candidate, round);
         });
-    }
-
-    private void deleteTopicAfterLastRound(Candidate candidate, int round) throws IOException, InterruptedException {
-        if (round == settings.rounds) {
-            candidate.system.run(LoadWorkerRequest.deleteTopic(candidate.workload));
-            candidate.system.awaitIdle();
-        }
     }
 
     private List<Candidate> fsyncCandidates() {
@@ -281,12 +274,10 @@ final class BrokerComparisonRunner {
             ComparisonWorkload row, List<Candidate> servers, Function<String, Workload> toolOfTopic)
             throws IOException, InterruptedException {
         Workload workload = toolOfTopic.apply(row.name().toLowerCase(Locale.ROOT));
-        runInterleaved(row, servers, (server, round) -> {
+        runAndDeleteTopics(row, servers, server -> workload, (server, round) -> {
             warmUp(row, server);
             server.system.run(LoadWorkerRequest.deleteTopic(server.workload));
-            Candidate tool = server.with(workload, WarmUpPolicy.atLeast(40));
-            warmUpAndMeasureProducing(row, tool, round, 8);
-            deleteTopicAfterLastRound(tool, round);
+            warmUpAndMeasureProducing(row, server.with(workload, WarmUpPolicy.atLeast(40)), round, 8);
         });
     }
 
@@ -295,27 +286,27 @@ final class BrokerComparisonRunner {
         ComparisonWorkload row = ComparisonWorkload.PRODUCER_TOOL_TRANSACTIONS;
         Workload idempotent = ComparisonClients.kafkaTools("transactions");
         Workload transactional = idempotent.withOption("transactionMillis", "100");
-        runInterleaved(row, candidates(name -> idempotent, ARGOSY, KAFKA), (candidate, round) -> {
-            warmUpAndMeasureProducing(row, candidate.with(transactional, WarmUpPolicy.between(80, 100)), round, 8);
-            warmUpAndMeasureProducing(
-                    ComparisonWorkload.PRODUCER_TOOL_IDEMPOTENT,
-                    candidate.with(idempotent, WarmUpPolicy.between(20, 25)),
-                    round,
-                    8);
-            deleteTopicAfterLastRound(candidate, round);
-        });
+        runAndDeleteTopics(
+                row, candidates(name -> idempotent, ARGOSY, KAFKA), Candidate::workload, (candidate, round) -> {
+                    warmUpAndMeasureProducing(
+                            row, candidate.with(transactional, WarmUpPolicy.between(80, 100)), round, 8);
+                    warmUpAndMeasureProducing(
+                            ComparisonWorkload.PRODUCER_TOOL_IDEMPOTENT,
+                            candidate.with(idempotent, WarmUpPolicy.between(20, 25)),
+                            round,
+                            8);
+                });
     }
 
     private void measureConsumerTool() throws IOException, InterruptedException {
         ComparisonWorkload row = ComparisonWorkload.CONSUMER_TOOL;
         Workload backlog = ComparisonClients.kafkaTools("tool-backlog");
-        runInterleaved(row, candidates(name -> backlog, ARGOSY, KAFKA), (candidate, round) -> {
+        runAndDeleteTopics(row, candidates(name -> backlog, ARGOSY, KAFKA), Candidate::workload, (candidate, round) -> {
             if (round == 0) {
                 candidate.system.run(
                         LoadWorkerRequest.fillBacklog(backlog, (long) (TOOL_BACKLOG_MESSAGES * settings.scaleFactor)));
             }
             measureReading(row, candidate, backlog, round);
-            deleteTopicAfterLastRound(candidate, round);
         });
     }
 
@@ -329,12 +320,12 @@ final class BrokerComparisonRunner {
     }
 
     private void measureEndToEnd(ComparisonWorkload row, String... names) throws IOException, InterruptedException {
-        runInterleaved(row, candidates(ComparisonClients::lowRate, names), (candidate, round) -> {
-            // At the measured rate, the JIT compiler would need many minutes.
-            warmUp(row, candidate.with(candidate.workload.withRate(2000), candidate.warmUp));
-            warmUpAndMeasureProducing(row, candidate.with(candidate.workload, SHORT_WARM_UP), round, 8);
-            deleteTopicAfterLastRound(candidate, round);
-        });
+        runAndDeleteTopics(
+                row, candidates(ComparisonClients::lowRate, names), Candidate::workload, (candidate, round) -> {
+                    // At the measured rate, the JIT compiler would need many minutes.
+                    warmUp(row, candidate.with(candidate.workload.withRate(2000), candidate.warmUp));
+                    warmUpAndMeasureProducing(row, candidate.with(candidate.workload, SHORT_WARM_UP), round, 8);
+                });
     }
 
     private void measureWithReplicaDelay() throws IOException, InterruptedException {
@@ -430,12 +421,31 @@ final class BrokerComparisonRunner {
         });
     }
 
-    /** Runs the task for each candidate in turn, in every round. Round 0 is the warm-up and has no results. */
+    /** Deletes no topic until all systems have run their last round, because a deletion slows down the shared disk. */
+    private void runAndDeleteTopics(
+            ComparisonWorkload row, List<Candidate> candidates, Function<Candidate, Workload> topic, Task task)
+            throws IOException, InterruptedException {
+        runRounds(row, candidates, settings.rounds + 1, (candidate, round) -> {
+            if (round <= settings.rounds) {
+                task.run(candidate, round);
+            } else {
+                candidate.system.run(LoadWorkerRequest.deleteTopic(topic.apply(candidate)));
+                candidate.system.awaitIdle();
+            }
+        });
+    }
+
     private void runInterleaved(ComparisonWorkload row, List<Candidate> candidates, Task task)
+            throws IOException, InterruptedException {
+        runRounds(row, candidates, settings.rounds, task);
+    }
+
+    /** Runs the task for each candidate in turn, in every round. Round 0 is the warm-up and has no results. */
+    private void runRounds(ComparisonWorkload row, List<Candidate> candidates, int lastRound, Task task)
             throws IOException, InterruptedException {
         stopAllExcept(row, candidates);
         Map<String, Integer> failures = new HashMap<>();
-        for (int round = 0; round <= settings.rounds; round++) {
+        for (int round = 0; round <= lastRound; round++) {
             for (Candidate candidate : candidates) {
                 if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
                     continue;
@@ -490,16 +500,19 @@ final class BrokerComparisonRunner {
         }
         candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
         WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scaleFactor * settings.warmUpFactor);
-        LoadWorkerRequest step =
-                LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS)));
+        double stepSeconds = Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS));
         List<Double> cpu = new ArrayList<>();
+        double rate = 0;
         while (!warmUp.isFinished(cpu)) {
-            cpu.add(Objects.requireNonNull(
-                    candidate.system.run(step).get(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE)));
+            // Sends to a cold system time out if they queue for seconds, so at most one second of work is in flight.
+            Workload limited = candidate.workload.withInFlightAtMost(Math.max(WARM_UP_IN_FLIGHT_MIN, (int) rate));
+            Map<String, Double> step = candidate.system.run(LoadWorkerRequest.produce(limited, 0, stepSeconds));
+            cpu.add(Objects.requireNonNull(step.get(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE)));
+            rate = Objects.requireNonNull(step.get(ComparisonMetricNames.MESSAGES_PER_SECOND));
         }
         candidate.system.awaitIdle();
         candidate.system.markWarmedUpFor(candidate.workload);
-        double seconds = cpu.size() * step.seconds();
+        double seconds = cpu.size() * stepSeconds;
         double stable = WarmUpPolicy.isStable(cpu) ? 1 : 0;
         var metrics = Map.of(ComparisonMetricNames.SECONDS, seconds, ComparisonMetricNames.WARM_UP_STABLE, stable);
         cpu.replaceAll(each -> Math.round(each * 100) / 100.0);

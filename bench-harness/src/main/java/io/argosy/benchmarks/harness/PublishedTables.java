@@ -122,11 +122,11 @@ final class PublishedTables {
         return text + format(language.selectTranslation("""
 
                 Each system has three replicas. Argosy and RabbitMQ fsync before they acknowledge; Kafka and RocketMQ do not.
-                `scripts/bench-compare.sh` ran everything on one machine: %s.
+                `scripts/bench-compare.sh` ran the systems of each row together on one machine: %s.
                 """, """
 
                 每个系统都有三个副本。Argosy 和 RabbitMQ 在确认之前执行 fsync，Kafka 和 RocketMQ 则不执行。
-                `scripts/bench-compare.sh` 在一台机器上运行全部进程：%s。
+                `scripts/bench-compare.sh` 在同一台机器上运行每一行的各个系统：%s。
                 """), String.join("; ", setups));
     }
 

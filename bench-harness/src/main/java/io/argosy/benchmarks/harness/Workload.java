@@ -60,6 +60,11 @@ record Workload(
         return new Workload(driver, options, topic, queues, everyQueue, bodyBytes, ratePerSecond, senders, messages);
     }
 
+    /** Lowers the limit of messages in flight. A limit that is left to the client stays so. */
+    Workload withInFlightAtMost(int messages) {
+        return withConcurrency(threads, Math.min(inFlight, messages));
+    }
+
     Workload toEveryQueue() {
         return new Workload(driver, options, topic, queues, true, bodyBytes, ratePerSecond, threads, inFlight);
     }

@@ -118,6 +118,21 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
+    void noTopicIsDeletedUntilEverySystemHasRunItsLastRound() throws Exception {
+        run(Part.CONSUME_REMOTING);
+
+        assertThat(recordedSteps.lastIndexOf("PRODUCE")).isLessThan(recordedSteps.indexOf("DELETE_TOPIC"));
+        assertThat(recordedSteps).filteredOn("DELETE_TOPIC"::equals).hasSize(3);
+    }
+
+    @Test
+    void warmUpKeepsAtMostOneSecondOfWorkInFlightAndRoundsUseTheFullLimit() throws Exception {
+        run(Part.CONSUME_REMOTING);
+
+        assertThat(rocketmq.inFlightLimits).startsWith(16, 200, 200).endsWith(200, 1024, 1024, 1024, 1024, 1024);
+    }
+
+    @Test
     void runsWithManyAndFewQueuesFindNoOtherTopic() throws Exception {
         run(Part.REMOTING, Part.QUEUES);
 
@@ -144,7 +159,7 @@ class BrokerComparisonRunnerTest {
 
     @Test
     void rocketMqWarmsUpForTenMinutesEvenIfItsCpuTimeIsLevel() throws Exception {
-        assertThat(run(Part.REMOTING).linesMatching(Kind.WARM_UP, ComparisonWorkload.SINGLE_SENDS, "rocketmq"))
+        assertThat(run(Part.REMOTING).linesMatching(Kind.WARM_UP, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
                 .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
                 .containsExactly(600.0);
     }
@@ -304,6 +319,7 @@ class BrokerComparisonRunnerTest {
     private final class FakeSystem implements ComparedSystem {
         private final Set<Workload> warmedWorkloads = new HashSet<>();
         private final Set<String> topics = new HashSet<>();
+        private final List<Integer> inFlightLimits = new ArrayList<>();
         private boolean failing;
         private int requests;
         private double cpuFactorPerRequest = 1;
@@ -329,6 +345,9 @@ class BrokerComparisonRunnerTest {
         public Map<String, Double> run(LoadWorkerRequest request) throws IOException {
             requests++;
             recordedSteps.add(request.action().name());
+            if (request.action() == LoadWorkerRequest.Action.PRODUCE) {
+                inFlightLimits.add(request.workload().inFlight());
+            }
             if (request.action() == LoadWorkerRequest.Action.DELETE_TOPIC) {
                 topics.remove(request.workload().topic());
             } else {
