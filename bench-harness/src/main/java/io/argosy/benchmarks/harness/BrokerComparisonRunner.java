@@ -213,7 +213,9 @@ final class BrokerComparisonRunner {
             // Erlang compiles code when it loads it.
             case RABBITMQ -> SHORT_WARM_UP;
             // The CPU time per message stays level for minutes before it falls by half.
-            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.between(600, 900);
+            case ROCKETMQ -> WarmUpPolicy.between(600, 900);
+            // The same time under load, because the consumer needs as long again to catch up after each step.
+            case ROCKETMQ_PROXY -> WarmUpPolicy.between(300, 450);
             default -> WarmUpPolicy.atLeast(180);
         };
     }
@@ -472,8 +474,8 @@ final class BrokerComparisonRunner {
             throws IOException, InterruptedException {
         warmUp(row, candidate);
         if (round > 0) {
-            double leadIn = candidate.workload.ratePerSecond() > 0 ? 1 : 2;
-            var request = LoadWorkerRequest.produce(candidate.workload, scaledSeconds(leadIn), scaledSeconds(seconds));
+            double leadIn = scaledSeconds(ComparisonClients.leadInSeconds(candidate.workload));
+            var request = LoadWorkerRequest.produce(candidate.workload, leadIn, scaledSeconds(seconds));
             measure(row, candidate, round, request);
         }
     }

@@ -101,6 +101,17 @@ final class ComparisonClients {
         };
     }
 
+    /**
+     * Returns how long a workload runs before it is measured. Until the consumer's lag has reached its limit, sends
+     * take CPU time from deliveries, which takes RocketMQ's proxy about ten seconds.
+     */
+    static int leadInSeconds(Workload workload) {
+        if (workload.driver().equals(GRPC)) {
+            return 15;
+        }
+        return workload.ratePerSecond() > 0 ? 1 : 2;
+    }
+
     /** Sends to one queue at a low rate, and consumes. Argosy's producer has its default linger. */
     static Workload lowRate(String client) {
         Workload workload = switch (client) {
