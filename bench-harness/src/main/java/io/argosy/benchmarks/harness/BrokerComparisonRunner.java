@@ -213,9 +213,7 @@ final class BrokerComparisonRunner {
             // Erlang compiles code when it loads it.
             case RABBITMQ -> SHORT_WARM_UP;
             // The CPU time per message stays level for minutes before it falls by half.
-            case ROCKETMQ -> WarmUpPolicy.between(600, 900);
-            // The same time under load, because the consumer needs as long again to catch up after each step.
-            case ROCKETMQ_PROXY -> WarmUpPolicy.between(300, 450);
+            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.between(600, 900);
             default -> WarmUpPolicy.atLeast(180);
         };
     }
