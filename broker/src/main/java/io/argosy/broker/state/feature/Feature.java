@@ -241,7 +241,9 @@ public enum Feature {
     /** A topic stores the broker group of each Kafka partition. */
     PARTITION_MAPS(22, "Kafka topics on several broker groups"),
     /** The cluster settings hold token issuers and login rules, which older replicas would ignore. */
-    TOKEN_LOGIN(22, "login with OpenID Connect tokens");
+    TOKEN_LOGIN(22, "login with OpenID Connect tokens"),
+    /** A full storage replaces acknowledged and aborted messages by gaps, and keeps the unread messages between them. */
+    FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -8,7 +8,7 @@ package io.argosy.broker.state.store;
 public final class StateLayoutVersion {
 
     /** The highest layout version that this broker can open. It can also open all lower versions. */
-    public static final int SUPPORTED = 22;
+    public static final int SUPPORTED = 23;
 
     private StateLayoutVersion() {}
 
