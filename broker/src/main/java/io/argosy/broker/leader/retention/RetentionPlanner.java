@@ -78,12 +78,13 @@ final class RetentionPlanner {
         };
     }
 
-    /** Expired messages wait for the periodic check only while their space is not needed. */
+    /** Expired messages wait for the periodic check only while their space is not needed, and no move can copy them. */
     private Optional<RetentionAction> expire() {
         RetentionCheck check = storage.check();
         boolean byAge = !storage.topics().isExpirySuspended()
                 && (check.expiryIsDue()
-                        || check.usedRatio() >= THRESHOLDS.reclaim()
+                        || check.usedRatio() >= THRESHOLDS.earlyMove()
+                        || move().upToIndex() > storage.manifest().movedIndex()
                         || storage.topics().shortage().isNear());
         return Optional.of(new RetentionAction.Expire(byAge));
     }
