@@ -240,6 +240,7 @@ public final class LogRetention {
         }
         if (!status.isLeader()) {
             pacer.setPendingWork(0, 0, Map.of());
+            gate.floods().acceptAllTopics();
         }
         waitingForBackup &= status.isLeader() && shortOfSpace;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
@@ -401,6 +402,9 @@ public final class LogRetention {
                     runContinues = failure == null && continues;
                     onRunEnded(check, failure instanceof CompletionException ? failure.getCause() : failure);
                     pacer.onRoundEnded(now);
+                    if (failure == null && !runContinues && !waitingForBackup) {
+                        gate.floods().acceptAllTopics();
+                    }
                     running = false;
                     if (runContinues) {
                         checkRequester.run();

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects the sends to all topics once the storage is nearly full. Below feature level 16, it also rejects those to a topic whose
- * unread messages block the trim.
+ * Rejects the sends to all topics once the storage is full, and before that those to a {@linkplain FloodGate flooding topic}. Below
+ * feature level 16, it also rejects those to a topic whose unread messages block the trim.
  *
  * <p>{@link LogRetention} updates the gate. The public methods and {@link #onLogMeasured} are callable from any thread.
  */
@@ -35,6 +35,7 @@ public final class LogSpaceGate implements WriteGate {
     private final RaftNode raft;
     private final SendPacer pacer;
     private final Supplier<RetentionObstacle> obstacle;
+    private final FloodGate floods = new FloodGate();
 
     private volatile double logUsedRatio;
     private volatile long bytesUntilFull;
@@ -57,7 +58,12 @@ public final class LogSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
-        return Optional.ofNullable(topicsBlockingTrim.get(topic.topicId())).map(WriteBlockedTopic::reason);
+        WriteBlockedTopic blocker = topicsBlockingTrim.get(topic.topicId());
+        return blocker == null ? floods.rejectionReason(topic) : Optional.of(blocker.reason());
+    }
+
+    FloodGate floods() {
+        return floods;
     }
 
     /** Adds why the log is not trimmed. Producers of all topics get this text, so it must not contain names. */
@@ -112,6 +118,7 @@ public final class LogSpaceGate implements WriteGate {
         bytesUntilFull = (long) (THRESHOLDS.full() * capacity.usableBytes()) - logBytes;
         bytesPerSecondMin = Math.min(BYTES_PER_SECOND_MIN, capacity.usableBytes() / SECONDS_TO_FILL_MIN);
         logUsedRatio = share;
+        floods.onUsageMeasured(share);
         if (logFullError.isEmpty() && share >= THRESHOLDS.full()) {
             logFullError = Optional.of(capacity.describeLimit() + ". The log and the history files have "
                     + logBytes + " bytes; at " + (long) (THRESHOLDS.full() * logBytesMax)

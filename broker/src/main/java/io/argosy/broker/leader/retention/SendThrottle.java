@@ -13,7 +13,8 @@ import java.util.function.IntFunction;
 
 /**
  * Slows producers that would fill the log before a trim has freed space. Beyond the allowed rate, their responses are delayed, which slows every producer that limits
- * its sends in flight. A topic's delay is proportional to its traffic, so quiet topics are barely affected. Thread-safe.
+ * its sends in flight. A topic's delay is proportional to its traffic, so quiet topics are barely affected. The busiest topics are reported to the
+ * {@link FloodGate}. Thread-safe.
  */
 public final class SendThrottle {
 
@@ -22,7 +23,15 @@ public final class SendThrottle {
     /** Well below the 3 s after which RocketMQ's clients retry a send. */
     private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
+    /** Learns of each send beyond the allowed rate to a topic that has at least half of the busiest topic's traffic. */
+    @FunctionalInterface
+    interface ExcessListener {
+        /** @param hasLongestDelay whether the producers exceed the rate even with the longest delay */
+        void onRateExceeded(int topicId, boolean hasLongestDelay);
+    }
+
     private final IntFunction<OptionalLong> allowedBytesPerSecond;
+    private final ExcessListener excessListener;
     private final MonotonicScheduler timers;
 
     /** The delayed responses by topic ID, oldest first. */
@@ -40,7 +49,8 @@ public final class SendThrottle {
     private long delayedCount;
 
     /** @param allowedBytesPerSecond see {@link LogSpaceGate#allowedBytesPerSecond} */
-    SendThrottle(IntFunction<OptionalLong> allowedBytesPerSecond, MonotonicScheduler timers) {
+    SendThrottle(IntFunction<OptionalLong> allowedBytesPerSecond, ExcessListener excessListener, MonotonicScheduler timers) {
+        this.excessListener = excessListener;
         this.allowedBytesPerSecond = allowedBytesPerSecond;
         this.timers = timers;
         this.throttledUntilNanos = timers.nanoTime();
@@ -100,6 +110,9 @@ public final class SendThrottle {
         throttledUntilNanos = nowNanos + aheadNanos + costNanos;
         long nanos = topicNanos.merge(topicId, Math.max(1, costNanos), Long::sum);
         busiestTopicNanos = Math.max(busiestTopicNanos, nanos);
+        if (aheadNanos > BURST_NANOS && nanos >= busiestTopicNanos / 2) {
+            excessListener.onRateExceeded(topicId, aheadNanos == BURST_NANOS + DELAY_NANOS_MAX);
+        }
         return (long) ((aheadNanos - BURST_NANOS) * ((double) nanos / busiestTopicNanos));
     }
 }

@@ -91,7 +91,7 @@ public final class TopicSpaceGate implements WriteGate {
         this.queues = state.queues();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
-        this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, timers);
+        this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, logSpace.floods()::onRateExceeded, timers);
         this.margins = new TombstoneMargins(queues);
         this.leading = leading;
         queues.addAppendListener((topicId, queueId, stableOffset) -> topics.topic(topicId)
@@ -116,7 +116,7 @@ public final class TopicSpaceGate implements WriteGate {
         Optional<WriteBlockedTopic> block = writeBlockOf(topic);
         // The margin of a full topic may use the same space as dead letters.
         return block.isEmpty() || logSpace.isTooFullForDeadLettering()
-                ? rejectionReason()
+                ? rejectionReason().or(() -> logSpace.rejectionReason(topic))
                 : block.filter(full -> !hasTombstoneMargin(topic.topicId())).map(WriteBlockedTopic::tombstoneReason);
     }
 
