@@ -62,6 +62,11 @@ public final class BranchDriver {
                 .orElseGet(() -> completedFuture(Status.DONE));
     }
 
+    /** Sends the ID's decision to its participants now, instead of at the next poll. */
+    void deliver(String transactionalId) {
+        table.findEnding(transactionalId).ifPresent(ending -> deliveryOf(ending).advance());
+    }
+
     /** Returns the participants that have not confirmed the end of their branch to this replica. */
     public List<String> unconfirmed(DistributedTransaction transaction) {
         Delivery delivery = deliveriesByBeginIndex.get(transaction.beginIndex());

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.broker.state.transaction.BranchCommand.Step;
 import io.argosy.broker.state.transaction.BranchOutcome;
@@ -96,17 +97,24 @@ public final class BranchParticipant {
             long askNanos = askNanosByBranch.getOrDefault(branch, nowNanos + ASK_INTERVAL_NANOS);
             if (nowNanos - askNanos >= 0 && !router.isSaturated()) {
                 askNanos = nowNanos + ASK_INTERVAL_NANOS;
-                ask(branch);
+                ask(branch, Step.ASK);
             }
             next.put(branch, askNanos);
         }
         askNanosByBranch = next;
     }
 
-    private void ask(BranchCommand branch) {
+    /** Asks the coordinator to abort the branch's transaction. An older coordinator does so only after the transaction's timeout. */
+    void requestAbort(BranchCommand branch) {
+        if (router.isOnWith(Feature.ABORT_REQUESTS, branch.brokerGroup()) && !router.isSaturated()) {
+            ask(branch, Step.REQUEST_ABORT);
+        }
+    }
+
+    private void ask(BranchCommand branch, Step step) {
         var answer = router.isRemoved(branch.brokerGroup())
                 ? completedFuture(BranchOutcome.of(Status.NOT_OPEN))
-                : router.call(branch.brokerGroup(), toCoordinator(Step.ASK, branch.claim(), branch.beginIndex()));
+                : router.call(branch.brokerGroup(), toCoordinator(step, branch.claim(), branch.beginIndex()));
         var unused = answer.thenCompose(outcome -> outcome.status() == Status.NOT_OPEN
                         && table.find(branch.claim().producerId()).equals(Optional.of(branch))
                 ? abort(branch)

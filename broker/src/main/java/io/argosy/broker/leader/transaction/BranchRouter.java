@@ -57,6 +57,11 @@ public final class BranchRouter {
                 .isPresent();
     }
 
+    /** Returns whether this broker group and the named one have the feature. */
+    boolean isOnWith(Feature feature, String name) {
+        return cluster.get().filter(all -> all.isOnWith(feature, name::equals)).isPresent();
+    }
+
     public boolean isCoordinator() {
         return isCoordinator.getAsBoolean();
     }

@@ -201,6 +201,26 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
         proposer.propose(command, TransactionOutcome.class, listener);
     }
 
+    /** Aborts a transaction whose records retention must delete, unless it is decided. The future never fails. */
+    CompletableFuture<Void> abortForDeletion(String transactionalId, long beginIndex) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        forceAbort(transactionalId, beginIndex, outcome -> {
+            if (hasAborted(outcome)) {
+                log.warn(
+                        "aborted a Kafka transaction, because its records must be deleted transactionalId={}; commit sooner, or raise"
+                                + " the retention, size limit or storage limit of its topics",
+                        transactionalId);
+            }
+            ended.complete(null);
+        });
+        return ended;
+    }
+
+    private static boolean hasAborted(Outcome<TransactionOutcome> outcome) {
+        return outcome instanceof Outcome.Done<TransactionOutcome> done
+                && done.result().status() == TransactionOutcome.Status.DONE;
+    }
+
     /** Aborts the transactions that have timed out. A timeout starts with the first call in a term that sees its transaction. */
     synchronized void abortExpired(long nowNanos) {
         LeadershipView.View view = leadership.view();
@@ -219,8 +239,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
                     && table.branches().find(open.producerId()).isEmpty()) {
                 deadlineNanosByBeginIndex.put(beginIndex, nowNanos + ABORT_RETRY_NANOS);
                 forceAbort(open.transactionalId(), beginIndex, outcome -> {
-                    if (outcome instanceof Outcome.Done<TransactionOutcome> done
-                            && done.result().status() == TransactionOutcome.Status.DONE) {
+                    if (hasAborted(outcome)) {
                         log.info(
                                 "aborted a Kafka transaction that exceeded its timeout transactionalId={} timeoutMillis={}",
                                 open.transactionalId(),

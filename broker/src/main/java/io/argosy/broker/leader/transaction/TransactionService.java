@@ -14,6 +14,7 @@ import io.argosy.broker.state.transaction.BranchOutcome;
 import io.argosy.broker.state.transaction.DistributedTransaction;
 import io.argosy.broker.state.transaction.DistributedTransactionTable;
 import io.argosy.broker.state.transaction.TransactionOutcome.Status;
+import io.argosy.broker.state.transaction.TransactionalProducer;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Assembles the coordinator and the participant of Kafka transactions, and serves other broker groups. Thread-safe. */
-public final class TransactionService {
+public final class TransactionService implements TransactionAborter {
 
     /** The collaborators of the service. */
     public record Dependencies(
@@ -68,6 +69,16 @@ public final class TransactionService {
         return participant;
     }
 
+    @Override
+    public CompletableFuture<Void> abort(TransactionalProducer open) {
+        return coordinator.abortForDeletion(open.transactionalId(), open.beginIndex());
+    }
+
+    @Override
+    public void requestAbort(BranchCommand branch) {
+        participant.requestAbort(branch);
+    }
+
     /** Call it about twice a second. */
     public synchronized void poll(long nowNanos) {
         coordinator.abortExpired(nowNanos);
@@ -94,7 +105,8 @@ public final class TransactionService {
         return switch (step.step()) {
             case JOIN, BEGIN_AND_JOIN -> join(step);
             case COMMIT, ABORT -> router.propose(step);
-            case ASK -> confirmed(() -> distributed.find(step).isPresent() ? Status.DONE : Status.NOT_OPEN);
+            case ASK -> ask(step);
+            case REQUEST_ABORT -> abortUnlessDecided(step).thenCompose(done -> ask(step));
             case REPORT_LOSS -> confirmed(() -> abortJoinedBefore(step));
             case OPEN, STAGE, FINISH, FINISH_SPLIT ->
                 CompletableFuture.failedFuture(new IllegalArgumentException(step.step() + " is never sent"));
@@ -110,6 +122,21 @@ public final class TransactionService {
                         ? router.confirmCoordinator()
                                 .thenApply(confirmed -> confirmed ? outcome : BranchOutcome.PENDING)
                         : completedFuture(outcome));
+    }
+
+    private CompletableFuture<BranchOutcome> ask(BranchCommand step) {
+        return confirmed(() -> distributed.find(step).isPresent() ? Status.DONE : Status.NOT_OPEN);
+    }
+
+    /** A commit can still precede the abort in the log, and the applier then rejects the abort. */
+    private CompletableFuture<Void> abortUnlessDecided(BranchCommand step) {
+        DistributedTransaction transaction = distributed.find(step).orElse(null);
+        if (transaction == null || transaction.isDecided()) {
+            return completedFuture(null);
+        }
+        return coordinator
+                .abortForDeletion(step.claim().transactionalId(), step.beginIndex())
+                .thenRun(() -> driver.deliver(step.claim().transactionalId()));
     }
 
     private CompletableFuture<BranchOutcome> confirmed(Supplier<Status> read) {

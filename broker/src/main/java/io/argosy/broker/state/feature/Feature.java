@@ -242,6 +242,10 @@ public enum Feature {
     PARTITION_MAPS(22, "Kafka topics on several broker groups"),
     /** The cluster settings hold token issuers and login rules, which older replicas would ignore. */
     TOKEN_LOGIN(22, "login with OpenID Connect tokens"),
+    /** The state records which deleted offsets were counted as a loss, and readers get an error for the others. */
+    SKIP_FLOORS(23, "consumers skip only deletions that were counted as a loss"),
+    /** A participant can ask the coordinator to abort a Kafka transaction. An older coordinator would reject the request. */
+    ABORT_REQUESTS(23, "a Kafka transaction across broker groups is aborted when its records must be deleted"),
     /** A full storage replaces acknowledged and aborted messages by gaps, and keeps the unread messages between them. */
     FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one");
 

@@ -53,7 +53,9 @@ public record BranchCommand(
         /** Its outcome is NOT_OPEN if the coordinator will not end the branch. It is not stored. */
         ASK(8),
         /** Aborts the open transactions that the participant joined before it lost entries. It is not stored. */
-        REPORT_LOSS(9);
+        REPORT_LOSS(9),
+        /** Like ASK, but first aborts the transaction unless it is decided. The participant must delete its records. It is not stored. */
+        REQUEST_ABORT(10);
 
         private final byte code;
 

@@ -65,7 +65,8 @@ public final class BranchTable {
         return exists(step) && !predatesLoss(step.claim().producerId());
     }
 
-    private boolean exists(BranchCommand step) {
+    /** Returns whether the branch that the step names is open. */
+    public boolean exists(BranchCommand step) {
         return find(step.claim().producerId())
                 .filter(branch -> branch.claim().equals(step.claim()) && branch.beginIndex() == step.beginIndex())
                 .isPresent();

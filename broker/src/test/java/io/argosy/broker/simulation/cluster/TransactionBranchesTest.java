@@ -144,6 +144,63 @@ final class TransactionBranchesTest {
         assertEndedWith(1, 2);
     }
 
+    private void requestAbort() {
+        participant.transactions.requestAbort(
+                participant.table().branches().all().iterator().next());
+    }
+
+    @Test
+    void coordinatorAbortsEverywhereWhenAParticipantMustDeleteRecords() {
+        requestAbort();
+        world.run(400);
+
+        assertEndedWith();
+        assertThat(world.await(producer.end(coordinator, true))).isEqualTo(Status.FORCE_ABORTED);
+    }
+
+    @Test
+    void requestDoesNotAbortACommittedTransaction() {
+        var release = hold(Step.COMMIT);
+        assertPending(producer.end(coordinator, true));
+
+        requestAbort();
+        world.run(1000);
+        assertThat(participant.table().open()).hasSize(1);
+        release.complete(true);
+
+        assertDone(producer.end(coordinator, true));
+        assertEndedWith(1, 2);
+    }
+
+    @Test
+    void lateRequestDoesNotAbortTheNextTransaction() {
+        var release = hold(Step.REQUEST_ABORT);
+        requestAbort();
+        assertDone(producer.end(coordinator, true));
+        assertDone(producer.begin(coordinator));
+        assertDone(producer.send(participant, 3));
+
+        release.complete(true);
+        world.run(1000);
+
+        assertDone(producer.end(coordinator, true));
+        assertEndedWith(1, 2, 3);
+    }
+
+    @Test
+    void participantKeepsItsBranchWhileTheCoordinatorIsUnreachable() {
+        world.isolated.add("g2");
+        requestAbort();
+        world.run(30_000);
+        assertThat(participant.table().open()).hasSize(1);
+
+        world.isolated.clear();
+        world.run(6000);
+
+        assertDone(producer.end(coordinator, true));
+        assertEndedWith(1, 2);
+    }
+
     @Test
     void olderBrokerGroupThatJoinsStopsNoTransaction() {
         world.featureLevel = Feature.TRANSACTION_BRANCHES.level() - 1;
