@@ -11,6 +11,7 @@ import io.argosy.client.internal.queues.NewQueueAutoAssigner;
 import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -46,6 +47,11 @@ public final class TopicBrowser implements AutoCloseable {
         default long firstOffset() {
             return 0;
         }
+
+        /** Returns whether the user has named an offset, and so expects each message from there on. */
+        default boolean namesOffset() {
+            return false;
+        }
     }
 
     private final RetryingClusterClient client;
@@ -61,6 +67,8 @@ public final class TopicBrowser implements AutoCloseable {
 
     /** The offset up to which each queue was last known to be readable. */
     private final Map<QueueRef, Long> readableEnds = new HashMap<>();
+
+    private final List<String> deletedOffsets = new ArrayList<>();
 
     private final String topic;
     private final List<QueueRef> partitionMap;
@@ -132,6 +140,9 @@ public final class TopicBrowser implements AutoCloseable {
     private void startReadingQueue(QueueRef queue, StartPosition start) {
         long from = client.request(asked -> start.offsetIn(consumer, queue));
         long end = client.request(asked -> consumer.endOffset(queue));
+        if (start.namesOffset() && from > firstOffset) {
+            deletedOffsets.add(describeOffsets(queue, firstOffset, from));
+        }
         if (from < end) {
             unfinishedQueues.put(queue, end);
         }
@@ -167,9 +178,18 @@ public final class TopicBrowser implements AutoCloseable {
         removeFinishedQueues();
         return unfinishedQueues.entrySet().stream()
                 .sorted(Comparator.comparingInt(end -> numberOf(end.getKey())))
-                .map(end -> "offsets " + consumer.position(end.getKey()) + " to " + (end.getValue() - 1)
-                        + (partitionMap.isEmpty() ? " of queue " : " of partition ") + numberOf(end.getKey()))
+                .map(end -> describeOffsets(end.getKey(), consumer.position(end.getKey()), end.getValue()))
                 .toList();
+    }
+
+    /** Describes the offsets of each queue that the start position asked for, but that were already deleted. */
+    public List<String> deletedOffsets() {
+        return List.copyOf(deletedOffsets);
+    }
+
+    private String describeOffsets(QueueRef queue, long from, long end) {
+        return "offsets " + from + " to " + (end - 1) + (partitionMap.isEmpty() ? " of queue " : " of partition ")
+                + numberOf(queue);
     }
 
     private CompletableFuture<Long> startOffset(QueueRef queue) {
@@ -220,6 +240,11 @@ public final class TopicBrowser implements AutoCloseable {
     }
 
     private record FromOffset(long firstOffset) implements StartPosition {
+        @Override
+        public boolean namesOffset() {
+            return true;
+        }
+
         @Override
         public long offsetIn(PullConsumer consumer, QueueRef queue) {
             long kept = Math.max(firstOffset, consumer.beginningOffset(queue));

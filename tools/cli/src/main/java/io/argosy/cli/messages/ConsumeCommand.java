@@ -311,6 +311,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private void browseTopic(
             RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
         try (TopicBrowser browser = new TopicBrowser(client, topic, filter.tags(), filter.sql(), start, queue)) {
+            for (String deleted : browser.deletedOffsets()) {
+                connection.printNote("argosy: " + deleted + " were deleted, so reading starts after them");
+            }
             if (untilEnd && !browser.includeHeldBackMessages()) {
                 connection.printNote(
                         "argosy: the broker is too old to report messages that an open Kafka transaction holds back");

@@ -45,6 +45,17 @@ final class TruncateTopicTest extends ClusterPerClass {
     }
 
     @Test
+    void readingFromADeletedOffsetReportsTheMissingOffsets() throws IOException {
+        runOk("topic create resumed --queues 1");
+        send("resumed", 4);
+        assertThat(deleted("resumed --before 3")).isEqualTo(3);
+
+        runOk("consume resumed --from 1 --count 1").assertErrContains("offsets 1 to 2 of queue 0 were deleted");
+        assertThat(runOk("consume resumed --from 3 --count 1").err()).doesNotContain("deleted");
+        assertThat(runOk("consume resumed --count 1").err()).doesNotContain("deleted");
+    }
+
+    @Test
     void truncationOfACompactedTopicSaysThatItDeletesCurrentValues() {
         runOk("topic create table --queues 1 --cleanup-policy compact");
         runOk("produce table --key k -m v");
