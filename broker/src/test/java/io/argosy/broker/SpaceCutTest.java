@@ -85,15 +85,32 @@ final class SpaceCutTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"RETENTION", "TRUNCATION"})
-    void onlyAPositionInTheCutSurvivesALaterDeletion(Cause cause) {
+    void cutDoesNotHideALaterDeletion(Cause cause) {
         Broker broker = cluster.broker(1);
         String topic = fill(broker, cause.name());
         delete(broker, topic, 5, Cause.SPACE);
         delete(broker, topic, 12, cause);
         delete(broker, topic, 11, Cause.SPACE); // It deletes nothing.
 
-        assertThat(readFrom(broker, topic, 4)).isEqualTo(offsetsFrom(12));
+        assertThatThrownBy(() -> readFrom(broker, topic, 4)).isInstanceOf(OffsetOutOfRangeException.class);
         assertThatThrownBy(() -> readFrom(broker, topic, 5)).isInstanceOf(OffsetOutOfRangeException.class);
+    }
+
+    @Test
+    void readersThatKeepTheirOwnOffsetGetAnErrorForMessagesThatTheConsumerGroupHasRead() throws Exception {
+        String topic = fill(cluster.broker(1), "mirrored");
+        commit(topic, 10);
+        delete(cluster.broker(1), topic, 14, Cause.SPACE);
+
+        assertThatThrownBy(() -> readFrom(cluster.broker(1), topic, 9)).isInstanceOf(OffsetOutOfRangeException.class);
+        assertThat(readFrom(cluster.broker(1), topic, 10)).isEqualTo(offsetsFrom(14));
+        for (Filter filter : List.of(Filter.ALL, Filter.sql("absent IS NULL"))) {
+            try (var client = cluster.client();
+                    var consumer = client.pullConsumer("mirror").filter(filter).build()) {
+                consumer.assign(client.queues(topic).get(0), 9);
+                assertThatThrownBy(() -> consumer.poll(Duration.ofMinutes(1))).hasMessageContaining("OFFSET_NOT_FOUND");
+            }
+        }
     }
 
     @Test
@@ -101,7 +118,7 @@ final class SpaceCutTest {
         String topic = fill(cluster.broker(1), "late");
         commit(topic, 2);
         delete(cluster.broker(1), topic, 10, Cause.SPACE);
-        commit(topic, 1);
+        commit(topic, 3);
 
         try (var consumer = consumer(cluster.broker(1), topic, "read_committed")) {
             assertThat(readAll(consumer)).isEqualTo(offsetsFrom(10));

@@ -82,6 +82,7 @@ public record ReplicatedState(
         features.onEnable(Feature.DELETION_COUNTS, progress::restartDeletionCounts);
         queues.setExactExpiryCondition(() -> features.isOn(Feature.DELETION_COUNTS));
         queues.beforeDeletion(progress::beforeDeletion);
+        queues.cutOffsets().setLossCounter(() -> features.isOn(Feature.SKIP_FLOORS), progress::startOfCountedLoss);
         topics.onDelete(progress::onTopicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
         topics.onTopicExtended(progress::onTopicExtendedToBrokerGroup);

@@ -188,7 +188,7 @@ final class PullService implements PullByOffsetApi {
             }
             // Tools get the error, so that an export is not silently incomplete.
             if (nextOffset < min
-                    && shared.queueMessages().wasCutFrom(topic.topicId(), queueId, nextOffset)
+                    && shared.queueMessages().isCountedCutFrom(topic.topicId(), queueId, nextOffset)
                     && !ResourceNames.isToolConsumerGroup(group)) {
                 nextOffset = min;
             }
@@ -269,6 +269,13 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void onScanned(ScanResult scan) {
+            // The scan passes over messages that were deleted meanwhile, which the consumer may have to be told.
+            boolean omitsNothing =
+                    !scan.matches().isEmpty() && scan.endOffset() - nextOffset == scan.matches().size();
+            if (!omitsNothing && shared.queueMessages().minOffset(topic.topicId(), queueId) > nextOffset) {
+                load();
+                return;
+            }
             List<StoredMessage> messages = ResourceNames.isToolConsumerGroup(group)
                     ? scan.matches().stream()
                             .filter(message -> !message.isLost())
@@ -278,8 +285,7 @@ final class PullService implements PullByOffsetApi {
                             .toList();
             if (messages.isEmpty()) {
                 // Skip the scanned offsets, because none of their messages is for this consumer. Each one failed the
-                // filter, was just deleted by retention, or was re-published from a dead-letter queue for another
-                // consumer group.
+                // filter, or was re-published from a dead-letter queue for another consumer group.
                 nextOffset = Math.max(nextOffset, scan.endOffset());
                 if (shared.loop().nanoTime() - pollUntilNanos >= 0) {
                     clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));

@@ -57,7 +57,7 @@ final class RecordFetch {
         /** The end of the messages that the request may read. */
         long readableEnd;
 
-        /** Whether reading begins at the start of the queue, because a lack of space has deleted the requested offset. */
+        /** Whether reading begins at the start of the queue, because the requested offset is in a cut that was counted as a loss. */
         boolean skipsCut;
 
         boolean paused;
@@ -250,7 +250,7 @@ final class RecordFetch {
                 ? queue.bounds.stableOffset()
                 : queue.bounds.maxOffset();
         queue.skipsCut = queue.request.offset() < queue.bounds.minOffset()
-                && index.wasCutFrom(queue.topicId, queue.id(), queue.request.offset())
+                && index.isCountedCutFrom(queue.topicId, queue.id(), queue.request.offset())
                 && service.skipsCutOffsets.getAsBoolean();
         queue.nextOffset = queue.skipsCut ? queue.bounds.minOffset() : queue.request.offset();
         service.requireTopic(queue.topicId);

@@ -75,8 +75,8 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             }
 
             @Override
-            public boolean wasCutFrom(int topicId, int queueId, long offset) {
-                return index.wasCutFrom(topicId, queueId, offset);
+            public boolean isCountedCutFrom(int topicId, int queueId, long offset) {
+                return index.isCountedCutFrom(topicId, queueId, offset);
             }
 
             @Override

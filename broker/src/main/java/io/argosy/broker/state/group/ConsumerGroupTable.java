@@ -841,6 +841,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
+    /** See {@link io.argosy.broker.state.queue.CutOffsets.LossCounter}. Applier thread only. */
+    public synchronized long startOfCountedLoss(int topicId, int queueId, long end) {
+        long start = deletionCounts.startOfCountedLossOfTopic(topicId, queueId, end);
+        for (String name : deletionCounts.consumerGroupsOf(topicId)) {
+            int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
+            var queue = new StoredQueue(groupId, topicId, queueId);
+            start = Math.min(start, deletionCounts.startOfCountedLoss(queue, queuesOf(name, topicId), end));
+        }
+        return start;
+    }
+
     /** Returns when a consumer group last lost unread messages of the topic, or 0. An empty name stands for no consumer group. */
     public synchronized long lastLossMillis(String name, int topicId) {
         return deletionCounts.lastLossMillis(

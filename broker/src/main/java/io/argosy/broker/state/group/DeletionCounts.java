@@ -233,6 +233,33 @@ public final class DeletionCounts {
         }
     }
 
+    /**
+     * Returns the lowest retained offset from which a deletion up to {@code end} adds every offset to a consumer group's count; {@code
+     * end} if there is none.
+     */
+    long startOfCountedLoss(StoredQueue queue, Map<Integer, AppliedQueue> queues, long end) {
+        AppliedQueue applied = queues.get(queue.queueId());
+        QueueProgress progress = applied == null ? EMPTY_PROGRESS : applied.progress;
+        long low = Math.max(Math.max(get(queue).countedUpToOffset, minOffset(queue)), progress.firstUnreadOffset());
+        long high = end;
+        // The first probe ends the search unless messages were acknowledged out of order.
+        for (long probe = low; low < high; probe = low + (high - low) / 2) {
+            if (progress.countUnread(probe, end) == end - probe) {
+                high = probe;
+            } else {
+                low = probe + 1;
+            }
+        }
+        return high;
+    }
+
+    /** Like {@link #startOfCountedLoss}, for the topic's own count. */
+    long startOfCountedLossOfTopic(int topicId, int queueId, long end) {
+        return hasConsumerGroup(topicId)
+                ? end
+                : startOfCountedLoss(new StoredQueue(NO_GROUP, topicId, queueId), Map.of(), end);
+    }
+
     /** Like {@link #recordLoss}, for the topic's own count. */
     void recordLossOfTopic(int topicId, Map<Integer, Long> starts, long millis) {
         if (!hasConsumerGroup(topicId)) {

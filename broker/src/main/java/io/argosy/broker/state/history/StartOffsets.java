@@ -44,6 +44,11 @@ public final class StartOffsets {
         return new StartOffsets(store, KeyRange.CUT_OFFSETS);
     }
 
+    /** Loads a third table, with the lowest offset of each queue from which a reader may skip a deletion for lack of space. */
+    public static StartOffsets ofSkipFloors(StateStore store) {
+        return new StartOffsets(store, KeyRange.SKIP_FLOORS);
+    }
+
     public long get(int topicId, int queueId) {
         long[] offsets = ofTopic(topicId);
         return queueId >= 0 && queueId < offsets.length ? offsets[queueId] : 0;

@@ -58,7 +58,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final TopicTable topics;
     private final SavedMessageTable savedMessages;
     private final StartOffsets startOffsets;
-    private final StartOffsets cutOffsets;
+    private final CutOffsets cutOffsets;
     private final HistoryTable history;
     private final MovedIndexRows movedRows;
     private final HistoryUsage historyUsage;
@@ -108,7 +108,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             HistoryDirectory directory,
             QueueIndexWriteBuffer.Limits bufferLimits) {
         this.startOffsets = new StartOffsets(store);
-        this.cutOffsets = StartOffsets.ofCuts(store);
+        this.cutOffsets = new CutOffsets(store);
         this.history = new HistoryTable(
                 store, this::trimIndex, id -> topics.topicIncludingDeleted(id).isPresent(), startOffsets);
         this.movedRows = new MovedIndexRows(history, new HistoryReader(history, directory));
@@ -238,9 +238,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return startOffsets.get(topicId, queueId);
     }
 
-    @Override
+    public CutOffsets cutOffsets() {
+        return cutOffsets;
+    }
+
+    /** Returns whether a message at or after the offset was deleted for lack of space. Does not block. */
     public boolean wasCutFrom(int topicId, int queueId, long offset) {
-        return offset >= 0 && offset < cutOffsets.get(topicId, queueId);
+        return cutOffsets.wasCutFrom(topicId, queueId, offset);
+    }
+
+    @Override
+    public boolean isCountedCutFrom(int topicId, int queueId, long offset) {
+        return cutOffsets.isCountedCutFrom(topicId, queueId, offset);
     }
 
     /** Returns whether a range is read from a history file or from the saved messages instead of the log. Does not block. */
@@ -705,10 +714,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             nextOffsetOf(start.topicId(), start.queueId()).ifPresent(end -> {
                 long offset = Math.min(start.offset(), end);
                 startOffsets.raise(start.topicId(), start.queueId(), offset);
-                if (command.cause() == DeleteBefore.Cause.SPACE
-                        && offset > minOffset(start.topicId(), start.queueId())) {
-                    cutOffsets.raise(start.topicId(), start.queueId(), offset);
-                }
+                cutOffsets.onDeletion(
+                        start.topicId(),
+                        start.queueId(),
+                        minOffset(start.topicId(), start.queueId()),
+                        offset,
+                        command.cause());
                 byTopic.computeIfAbsent(start.topicId(), id -> new TreeMap<>()).put(start.queueId(), offset);
             });
         }

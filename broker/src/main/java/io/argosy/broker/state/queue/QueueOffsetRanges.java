@@ -18,8 +18,11 @@ public interface QueueOffsetRanges {
         return maxOffset(topicId, queueId);
     }
 
-    /** Returns whether a message at or after the offset was deleted for lack of space. Does not block. */
-    default boolean wasCutFrom(int topicId, int queueId, long offset) {
+    /**
+     * Returns whether a reader at a deleted offset may continue at the {@link #minOffset} that it has read before this call, because all
+     * messages in between were cut for space and counted as a loss. Does not block.
+     */
+    default boolean isCountedCutFrom(int topicId, int queueId, long offset) {
         return false;
     }
 

@@ -45,6 +45,7 @@ public enum KeyRange {
     RESTORE_POINTS(Family.META, key("restore-points"), 21, "RestorePoints"),
     RESTORE_STATE(Family.META, key("restores"), 15, "RestoreApplier"),
     CLUSTER_SETTINGS(Family.META, key("settings"), 7, "ClusterSettingsApplier"),
+    SKIP_FLOORS(Family.META, prefix("skip-floors"), 23, "StartOffsets"),
     BROKER_GROUP_STAGE(Family.META, key("stage"), 9, "BrokerGroupLifecycle"),
     START_OFFSETS(Family.META, prefix("start-offsets"), 21, "StartOffsets"),
     TOPIC_COUNTERS(Family.META, key("topics"), 1, "TopicTable"),

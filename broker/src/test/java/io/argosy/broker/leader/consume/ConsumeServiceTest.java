@@ -1159,6 +1159,14 @@ class ConsumeServiceTest {
     }
 
     @Test
+    void pullDoesNotSkipMessagesThatAreDeletedWhileItReads() {
+        f.publish(0, 10);
+        f.beforeRead = () -> f.trim(0, 4);
+
+        assertThat(f.pull(3, 0).pullStatus().getCode()).isEqualTo(Code.OFFSET_NOT_FOUND);
+    }
+
+    @Test
     void committedOffsetsAreReadBack() {
         GetOffsetRequest get = GetOffsetRequest.newBuilder()
                 .setGroup(resource("g"))

@@ -78,8 +78,7 @@ final class AdminOperations {
         expectedLosses.forEach((group, loss) ->
                 assertThat(lossOf(leader, group)).as("loss of %s", group).isEqualTo(loss));
         if (offset > start) {
-            model.startOffsets[queue] = offset;
-            model.cutOffsets[queue] = offset;
+            model.cut(queue, offset);
         }
         return "before " + queue + "/" + offset;
     }

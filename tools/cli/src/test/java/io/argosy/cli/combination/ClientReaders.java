@@ -37,8 +37,9 @@ final class ClientReaders {
 
     /** Half of the reads begin inside the queue, and so inside batches and gaps. Some begin in a cut for space. */
     private static long pickStart(Scenario scenario, RandomGenerator random, int queue, IsolationLevel isolation) {
-        if (scenario.model.cutOffsets[queue] > 0 && random.nextBoolean()) {
-            return random.nextLong(scenario.model.cutOffsets[queue]);
+        long lowest = scenario.model.lowestReadOffset(queue);
+        if (lowest < scenario.model.startOffsets[queue] && random.nextBoolean()) {
+            return random.nextLong(lowest, scenario.model.startOffsets[queue]);
         }
         return random.nextBoolean()
                 ? scenario.model.startOffsets[queue]
@@ -166,8 +167,8 @@ final class ClientReaders {
             long millis = random.nextBoolean() ? 1 : pickSendTime(scenario, random);
             long from = scenario.rocketMqOf(queue).offsetWithRemoting(RequestCode.GET_OFFSET_BY_TIME, queue, millis);
             assertOffsetOfStoreTime(scenario.model, queue, millis, from);
-            if (millis == 1 && scenario.model.cutOffsets[queue] > 0) {
-                from = 0;
+            if (millis == 1) {
+                from = scenario.model.lowestReadOffset(queue);
             }
             assertThat(scenario.rocketMqOf(queue).pullWithRemoting(queue, from))
                     .as("from %d/%d", queue, from)

@@ -91,7 +91,8 @@ final class TopicModel {
 
     final List<Entry> entries = new ArrayList<>();
     final long[] startOffsets;
-    final long[] cutOffsets;
+    private final long[] cutOffsets;
+    private final long[] skipFloors;
     final List<Integer> queues;
     final Map<Integer, Long> kafkaOffsets = new TreeMap<>();
     final Map<Integer, Long> pullOffsets = new TreeMap<>();
@@ -105,6 +106,20 @@ final class TopicModel {
         this.queues = queues;
         startOffsets = new long[queues.size()];
         cutOffsets = new long[queues.size()];
+        skipFloors = new long[queues.size()];
+    }
+
+    /** Cuts a queue for space. The consumer groups that have committed a lower offset count the loss from there on. */
+    void cut(int queue, long offset) {
+        long committed = Math.min(kafkaOffsets.getOrDefault(queue, offset), pullOffsets.getOrDefault(queue, offset));
+        skipFloors[queue] = committed > startOffsets[queue] ? Math.min(committed, offset) : lowestReadOffset(queue);
+        startOffsets[queue] = offset;
+        cutOffsets[queue] = offset;
+    }
+
+    /** Returns an offset from which a read certainly gets no error. */
+    long lowestReadOffset(int queue) {
+        return cutOffsets[queue] == startOffsets[queue] ? skipFloors[queue] : startOffsets[queue];
     }
 
     Entry append(int queue, Content content, long sentMillis) {
