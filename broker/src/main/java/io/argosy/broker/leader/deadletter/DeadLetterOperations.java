@@ -68,7 +68,7 @@ public interface DeadLetterOperations {
      */
     record RedriveOptions(boolean onlyThisGroup, RedriveGuard guard) {}
 
-    /** Redrives messages to their original topics; within a message group, one at a time and in list order. */
+    /** Redrives messages to their original topics; within an origin queue, one at a time and in list order. */
     void redrive(
             String group, List<DeadLetterRef> deadLetters, RedriveOptions options, Consumer<RedriveResult> callback);
 

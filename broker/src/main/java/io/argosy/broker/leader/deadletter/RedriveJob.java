@@ -20,10 +20,9 @@ import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,8 +35,8 @@ import java.util.function.Consumer;
  * acknowledges it in the dead-letter topic. Each message is therefore moved exactly once, even if the job is
  * interrupted.
  *
- * <p>Messages with the same ordering key are moved one at a time. If one fails, the later messages with that key stay
- * in the dead-letter queue.
+ * <p>The messages of one origin queue are moved one at a time, so that they keep their order whatever their protocol uses
+ * as a key. If one fails, the later ones stay in the dead-letter queue, and the next redrive continues the order.
  */
 public final class RedriveJob {
 
@@ -46,6 +45,8 @@ public final class RedriveJob {
     private static final Comparator<DeadLetterRef> BY_ORIGIN = Comparator.comparing(DeadLetterRef::originTopic)
             .thenComparing(DeadLetterRef::originQueue)
             .thenComparing(DeadLetterRef::originOffset);
+
+    private record OriginQueue(String topic, int queueId) {}
 
     private final DeadLetterMover deadLetters;
     private final LeaderSubscriptions term;
@@ -152,22 +153,18 @@ public final class RedriveJob {
     private void onSubscriptionReady(ActiveSubscription active, TopicView topic, List<DeadLetterRef> letters) {
         remainingCount = letters.size();
         active.subscription.leases.expire(deadLetters.leases.clock().millis());
-        Map<String, Deque<DeadLetterRef>> byGroup = new HashMap<>();
-        Collection<Deque<DeadLetterRef>> lanes = new ArrayList<>();
+        Map<OriginQueue, Deque<DeadLetterRef>> lanes = new LinkedHashMap<>();
         for (DeadLetterRef deadLetter : letters) {
-            Deque<DeadLetterRef> lane = deadLetter.messageGroup().isEmpty()
-                    ? new ArrayDeque<>()
-                    : byGroup.computeIfAbsent(deadLetter.messageGroup(), first -> new ArrayDeque<>());
-            if (lane.isEmpty()) {
-                lanes.add(lane);
-            }
-            lane.addLast(deadLetter);
+            // One entry now commits all leases, so that each move waits only for its own entry.
+            var unused = lease(active, topic, deadLetter);
+            var origin = new OriginQueue(deadLetter.originTopic(), deadLetter.originQueue());
+            lanes.computeIfAbsent(origin, first -> new ArrayDeque<>()).addLast(deadLetter);
         }
-        lanes.forEach(lane -> redriveNext(active, topic, lane));
+        lanes.values().forEach(lane -> redriveNext(active, topic, lane));
         active.wake();
     }
 
-    /** Skips messages already moved. {@code lane} holds one message group, which moves one message at a time. */
+    /** Skips messages already moved. {@code lane} holds one origin queue, which moves one message at a time. */
     private void redriveNext(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
         while (!lane.isEmpty()) {
             DeadLetterRef deadLetter = lane.removeFirst();

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
             "If a remoting consumer has retried a message, the redrive sends the message to the topic"
                     + " %%RETRY%%GROUP. Only the remoting consumers of GROUP read that topic.",
             "Each message is redriven only once, so you can safely run the command again after an"
-                    + " interruption. Messages of one message group keep their order. If a redriven message"
+                    + " interruption. Messages from one queue return in their original order. If a redriven message"
                     + " fails again, it returns to the dead-letter queue until the next redrive.",
             "A copy of each redriven message stays in the dead-letter queue until the queue's"
                     + " retention period ends."

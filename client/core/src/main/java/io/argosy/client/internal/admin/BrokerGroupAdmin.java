@@ -201,9 +201,10 @@ public interface BrokerGroupAdmin {
             IntConsumer afterBatch) {
         var method = onlyToGroup ? AdminGrpc.getRedriveToGroupMethod() : AdminGrpc.getRedriveMethod();
         long moved = 0;
-        for (int first = 0; first < deadLetters.size(); first += batchSize) {
-            int end = Math.min(deadLetters.size(), first + batchSize);
-            var request = template.toBuilder().addAllLetters(deadLetters.subList(first, end));
+        List<DeadLetter> alternating = RedriveOrderIterator.alternateOriginQueues(deadLetters);
+        for (int first = 0; first < alternating.size(); first += batchSize) {
+            int end = Math.min(alternating.size(), first + batchSize);
+            var request = template.toBuilder().addAllLetters(alternating.subList(first, end));
             moved += call(method, request.build()).getMoved();
             afterBatch.accept(end);
         }

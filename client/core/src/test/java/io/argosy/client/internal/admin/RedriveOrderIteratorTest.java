@@ -8,6 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RedriveOrderIteratorTest {
 
@@ -62,6 +64,29 @@ class RedriveOrderIteratorTest {
         assertThat(left.next()).hasSize(4);
         assertThat(left.next()).hasSize(4);
         assertThat(left.next()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 4, 7, 8})
+    void orderHoldsAcrossChunks(int chunkMessagesMax) {
+        RedriveOrderIterator left = new RedriveOrderIterator(new DeadLetters(), chunkMessagesMax);
+
+        List<DeadLetter> all = new ArrayList<>();
+        for (List<DeadLetter> chunk = left.next(); !chunk.isEmpty(); chunk = left.next()) {
+            assertThat(chunk).hasSizeLessThanOrEqualTo(chunkMessagesMax);
+            all.addAll(chunk);
+        }
+
+        assertThat(all).isEqualTo(new RedriveOrderIterator(new DeadLetters(), 100).next());
+    }
+
+    @Test
+    void originQueuesTakeTurnsAndKeepTheirOrder() {
+        List<DeadLetter> chunk = new RedriveOrderIterator(new DeadLetters(), 100).next();
+
+        assertThat(RedriveOrderIterator.alternateOriginQueues(chunk))
+                .extracting(deadLetter -> deadLetter.getOriginQueue() + "@" + deadLetter.getOriginOffset())
+                .containsExactly("0@96", "1@98", "0@97", "1@99", "0@98", "1@100", "0@99", "0@100");
     }
 
     @Test
