@@ -7,7 +7,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Argosy</name>
-  <description>A Raft-replicated message broker that official Apache RocketMQ 5 clients can use unchanged.</description>
+  <description>A Raft-replicated message broker for Apache Kafka and Apache RocketMQ clients.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

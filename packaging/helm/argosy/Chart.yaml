@@ -1,6 +1,6 @@
 apiVersion: v2
 name: argosy
-description: A Raft-replicated message broker that works with Apache RocketMQ clients (preview)
+description: A Raft-replicated message broker for Apache Kafka and Apache RocketMQ clients (preview)
 type: application
 # A release replaces both versions with the version of Argosy.
 version: 0.1.0-SNAPSHOT

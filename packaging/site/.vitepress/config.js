@@ -42,7 +42,7 @@ const javadoc = { text: 'Javadoc', link: '/javadoc/index.html', target: '_self' 
 
 export default {
   title: 'Argosy',
-  description: 'A Raft-replicated message broker for Apache RocketMQ clients',
+  description: 'A Raft-replicated message broker for Apache Kafka and Apache RocketMQ clients',
   base,
   srcDir: 'pages',
   outDir: 'dist',

@@ -44,11 +44,10 @@ final class GuidesTest {
         try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
                 Reader reader = new Reader(cluster, directory)) {
             reader.runPage(Page.read("README.md").blocks());
+            reader.runPage(Page.section("docs/guides/java-client.md", "Connect and send"));
             assertThat(cluster.runCli("consume", "orders", "--until-end")).contains("first order", "an order");
 
             reader.runPages(Manual.pagesIn("docs/get-started"));
-            assertThat(cluster.runCli("message", "query", "clicks", "--key", "anna"))
-                    .contains("home");
             for (String group : List.of("billing", "shipping")) {
                 assertThat(cluster.runCli("group", "describe", group, "-o", "json"))
                         .containsPattern("\"lag\" ?: ?0\\b")
@@ -79,18 +78,15 @@ final class GuidesTest {
         return LongRun.ENABLED ? clusters : clusters.subList(0, 2);
     }
 
-    /** Ends with the README's program again, to show that no guide leaves behind a setting that breaks it. */
+    /** Ends with the Java guide's first program again, to show that no guide leaves behind a setting that breaks it. */
     @Test
     @LongRun
     void chineseGuidesRunSuccessfullyInSequence() throws Exception {
         try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
                 Reader reader = new Reader(cluster, directory)) {
-            List<Page.Block> first = Page.read("README_zh.md").blocks();
-            reader.runPage(first);
+            reader.runPage(Page.read("README_zh.md").blocks());
             reader.runPages(Manual.pagesIn("docs/zh/concepts", "docs/zh/guides"));
-            List<Page.Block> programs = first.stream()
-                    .filter(block -> block.kind() == Page.Kind.JAVA)
-                    .toList();
+            List<Page.Block> programs = Page.section("docs/zh/guides/java-client.md", "连接和发送");
             assertThat(programs).isNotEmpty();
             reader.runPage(programs);
         }

@@ -72,7 +72,7 @@ final class BenchmarkDocsGenerator {
             String text = replaceGenerated(page, tables.formatBenchmarkTable());
             if (Files.exists(root.resolve(HOSTS_RESULTS_FILE))) {
                 HostsTables hosts = HostsTables.read(root.resolve(HOSTS_RESULTS_FILE));
-                summary = replaceGenerated(readme, summary, "bench-hosts.sh", hosts.formatReadmeTable(language));
+                summary = replaceGenerated(readme, summary, "bench-hosts.sh", hosts.formatReadmeSummary(language));
                 text = replaceGenerated(page, text, "bench-hosts.sh", hosts.formatTable(language));
             }
             pages.put(readme, summary);

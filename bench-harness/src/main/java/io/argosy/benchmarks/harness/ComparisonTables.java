@@ -154,14 +154,19 @@ final class ComparisonTables {
                 .orElse(notMeasured());
     }
 
-    /** Returns the commit of the results, and the recorded properties of their machine. */
+    /** Returns the commit of the results, and their machine. */
     String describeSetup() {
+        return format(
+                language.selectTranslation("commit `%s`, %s", "提交 `%s`，%s"),
+                results.lines().get(0).commit(),
+                describeMachine());
+    }
+
+    /** Returns the recorded properties of the machine. */
+    String describeMachine() {
         Map<String, String> machine =
                 results.machineDescription().map(ComparisonResultLine::details).orElse(Map.of());
         List<String> parts = new ArrayList<>();
-        parts.add(format(
-                language.selectTranslation("commit `%s`", "提交 `%s`"),
-                results.lines().get(0).commit()));
         Stream.of(
                         Map.entry("processor", "%s"),
                         Map.entry("cores", language.selectTranslation("%s cores", "%s 核")),

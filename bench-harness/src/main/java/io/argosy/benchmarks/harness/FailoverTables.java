@@ -157,15 +157,14 @@ final class FailoverTables {
         beginTable(
                 translate("Leader kill with many clients", "大量客户端连接时终止 Leader"),
                 translate(
-                        "Build | Clients | Fewest clients that sent again | Longest pause",
-                        "构建 | 客户端数 | 恢复发送的最少客户端数 | 最长暂停"));
+                        "Clients | Fewest clients that sent again | Longest pause",
+                        "客户端数 | 恢复发送的最少客户端数 | 最长暂停"));
         part.stream()
                 .collect(Collectors.groupingBy(
-                        run -> "`" + run.path("build").asText() + "` | "
-                                + run.path("clients").asText(),
+                        FailoverTables::describeClients,
                         LinkedHashMap::new,
                         Collectors.toList()))
-                .forEach((buildAndClients, trials) -> {
+                .forEach((clients, trials) -> {
                     long sent = trials.stream()
                             .mapToLong(run -> run.path("sent").asLong())
                             .min()
@@ -174,9 +173,18 @@ final class FailoverTables {
                             .mapToDouble(run -> run.path("seconds").asDouble())
                             .max()
                             .orElseThrow();
-                    addRow(buildAndClients, Long.toString(sent), seconds + " (" + trials.size() + ")");
+                    addRow(clients, Long.toString(sent), seconds + " (" + trials.size() + ")");
                 });
         endTable(part);
+    }
+
+    /** Returns the number of clients. Only a local report has the trials of a baseline, which are marked with its build. */
+    private static String describeClients(JsonNode run) {
+        String clients = run.path("clients").asText();
+        if (run.path("build").equals(run.path("commit"))) {
+            return clients;
+        }
+        return clients + " (`" + run.path("build").asText() + "`)";
     }
 
     private void beginTable(String heading, String header) {
@@ -192,12 +200,10 @@ final class FailoverTables {
     private void endTable(List<JsonNode> part) {
         JsonNode line = part.get(0);
         String source = translate(
-                "`scripts/bench-failover.sh --parts %s` measured commit `%s` on %s.",
-                "由 `scripts/bench-failover.sh --parts %s` 在提交 `%s` 上测得（%s）。");
+                "`scripts/bench-failover.sh --parts %s` ran on %s.", "由 `scripts/bench-failover.sh --parts %s` 测得（%s）。");
         text.append('\n')
                 .append(source.formatted(
                         line.path("part").asText(),
-                        line.path("commit").asText(),
                         line.path("machine").asText()))
                 .append("\n\n");
     }

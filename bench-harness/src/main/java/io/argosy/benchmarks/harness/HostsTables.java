@@ -18,6 +18,9 @@ import java.util.stream.Stream;
 record HostsTables(Map<List<String>, List<JsonNode>> rows) {
     private static final int CPU_PERCENT_MAX = 85;
 
+    /** The rounds are too short to rank two rates that differ by less than this factor. */
+    private static final double RANKABLE_RATIO_MIN = 1.15;
+
     static HostsTables read(Path... files) throws IOException {
         Map<List<String>, List<JsonNode>> rows = new LinkedHashMap<>();
         var mapper = new ObjectMapper();
@@ -44,39 +47,48 @@ record HostsTables(Map<List<String>, List<JsonNode>> rows) {
                 "部署;客户端;消费组数;链路，Mbit/s;消息数/秒;上限;比值;各主机入/出 Mbit/s;整机 CPU;服务端 CPU µs/消息;每台主机 MiB;p50，ms");
         var text = new StringBuilder(ComparisonTables.formatHeader(List.of(labels.split(";", -1))));
         rows.values().forEach(rounds -> text.append(formatRounds(rounds, formatRatio(rounds))));
-        String setup = language.selectTranslation("- Commit `%s`, %s, %s cores.\n", "- 提交 `%s`，%s，%s 核。\n");
+        String setup = language.selectTranslation("- Machine: %s, %s cores.\n", "- 机器：%s，%s 核。\n");
         text.append('\n');
         lines().map(line -> format(
-                        setup, texts(line, "commit", "processor", "cores").toArray()))
+                        setup, texts(line, "processor", "cores").toArray()))
                 .distinct()
                 .forEach(text::append);
         return text.toString();
     }
 
-    /** Returns the rows that compare one and three broker groups with Kafka, with the same client and link speed. */
-    String formatReadmeTable(DocumentationLanguage language) {
-        var text = new StringBuilder(ComparisonTables.formatHeader(List.of(
-                language.selectTranslation("Three hosts, 10 Mbit/s each", "三台主机，每台 10 Mbit/s"),
-                language.selectTranslation("Share of Kafka's rate", "与 Kafka 速率之比"),
-                language.selectTranslation("Medians, Argosy first", "中位数（Argosy 在前）"))));
-        List<JsonNode> kafka = rows.getOrDefault(List.of("kafka", "kafka", "3", "10", ""), List.of());
-        for (int groups : List.of(1, 3)) {
-            List<JsonNode> argosy = rows.getOrDefault(List.of("groups-" + groups, "kafka", "3", "10", ""), List.of());
-            if (!argosy.isEmpty() && !kafka.isEmpty()) {
-                double ours = median(argosy, "/messagesPerSecond");
-                double theirs = median(kafka, "/messagesPerSecond");
-                text.append(ComparisonTables.formatRow(List.of(
-                        groups == 1
-                                ? language.selectTranslation("One broker group (the default)", "一个 Broker 组（默认）")
-                                : language.selectTranslation("Three broker groups", "三个 Broker 组"),
-                        format("**%.1f**%s%s", ours / theirs, marks(argosy), marks(kafka)),
-                        format(
-                                language.selectTranslation("%,.0f and %,.0f messages/s", "每秒 %,.0f 与 %,.0f 条"),
-                                ours,
-                                theirs))));
-            }
+    /** Returns sentences that compare one and three broker groups with Kafka, with the same client and link speed. */
+    String formatReadmeSummary(DocumentationLanguage language) {
+        List<JsonNode> kafka = readmeRounds("kafka");
+        List<JsonNode> oneGroup = readmeRounds("groups-1");
+        List<JsonNode> threeGroups = readmeRounds("groups-3");
+        if (kafka.isEmpty() || oneGroup.isEmpty() || threeGroups.isEmpty()) {
+            return "";
         }
-        return text.toString();
+        return format(
+                language.selectTranslation(
+                        "One broker group reaches %s. Three reach %s, with %.1f times its CPU time and %.1f times its memory.\n",
+                        "一个 Broker 组的速率%s。三个 Broker 组的速率%s，CPU 时间是它的 %.1f 倍，内存是它的 %.1f 倍。\n"),
+                describeRate(oneGroup, kafka, language),
+                describeRate(threeGroups, kafka, language),
+                ratio(threeGroups, kafka, "/serverCpuMicros"),
+                ratio(threeGroups, kafka, "/residentMiB"));
+    }
+
+    private List<JsonNode> readmeRounds(String setup) {
+        return rows.getOrDefault(List.of(setup, "kafka", "3", "10", ""), List.of());
+    }
+
+    private static String describeRate(List<JsonNode> argosy, List<JsonNode> kafka, DocumentationLanguage language) {
+        double ratio = ratio(argosy, kafka, "/messagesPerSecond");
+        String marks = marks(argosy) + marks(kafka);
+        if (Math.max(ratio, 1 / ratio) < RANKABLE_RATIO_MIN) {
+            return language.selectTranslation("about Kafka's rate", "与 Kafka 相当") + marks;
+        }
+        return format(language.selectTranslation("%.1f times Kafka's rate", "是 Kafka 的 %.1f 倍"), ratio) + marks;
+    }
+
+    private static double ratio(List<JsonNode> rounds, List<JsonNode> other, String pointer) {
+        return median(rounds, pointer) / median(other, pointer);
     }
 
     private String formatRatio(List<JsonNode> rounds) {
@@ -87,8 +99,7 @@ record HostsTables(Map<List<String>, List<JsonNode>> rows) {
         if (other.isEmpty()) {
             return "";
         }
-        double ratio = median(rounds, "/messagesPerSecond") / median(other, "/messagesPerSecond");
-        return format("%.2f × `%s`%s", ratio, key.get(0), marks(other));
+        return format("%.2f × `%s`%s", ratio(rounds, other, "/messagesPerSecond"), key.get(0), marks(other));
     }
 
     static String formatRounds(List<JsonNode> rounds, String ratio) {

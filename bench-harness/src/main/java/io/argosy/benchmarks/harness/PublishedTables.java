@@ -2,8 +2,7 @@ package io.argosy.benchmarks.harness;
 
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
-import static io.argosy.benchmarks.harness.ComparisonResultLine.RABBITMQ;
-import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
 import static io.argosy.benchmarks.harness.ComparisonTables.format;
 import static io.argosy.benchmarks.harness.ComparisonTables.formatHeader;
 import static io.argosy.benchmarks.harness.ComparisonTables.formatNumber;
@@ -11,8 +10,10 @@ import static io.argosy.benchmarks.harness.ComparisonTables.formatRow;
 
 import io.argosy.benchmarks.MedianAndRange;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -21,43 +22,27 @@ final class PublishedTables {
 
     private record Headline(ComparisonWorkload workload, String other, String english, String chinese) {}
 
-    /** The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. */
+    /**
+     * The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. RocketMQ has no
+     * row while its results are from the deprecated DLedger mode.
+     */
     private static final List<Headline> HEADLINES = List.of(
             new Headline(
-                    ComparisonWorkload.PRODUCER_TOOL_DEFAULTS,
-                    KAFKA,
-                    "Kafka's producer with default settings, 1 KiB",
-                    "Kafka 生产者，默认配置，1 KiB"),
+                    ComparisonWorkload.PRODUCER_TOOL_FSYNC, KAFKA_FSYNC, "Kafka's producer, tuned", "Kafka 生产者，已调优"),
+            new Headline(ComparisonWorkload.PRODUCER_TOOL, KAFKA, "Kafka's producer, tuned", "Kafka 生产者，已调优"),
             new Headline(
-                    ComparisonWorkload.PRODUCER_TOOL,
-                    KAFKA,
-                    "Kafka's producer tuned for large batches, 1 KiB",
-                    "Kafka 生产者，调优为大批次，1 KiB"),
+                    ComparisonWorkload.PRODUCER_TOOL_DEFAULTS, KAFKA, "Kafka's producer, defaults", "Kafka 生产者，默认配置"),
+            new Headline(ComparisonWorkload.CONSUMER_TOOL, KAFKA, "Kafka's consumer, backlog", "Kafka 消费者，读取堆积"),
             new Headline(
-                    ComparisonWorkload.CONSUMER_TOOL,
+                    ComparisonWorkload.LATENCY_EQUAL_LINGERS,
                     KAFKA,
-                    "Kafka's consumer reading a backlog, 1 KiB",
-                    "Kafka 消费者读取堆积的消息，1 KiB"),
-            new Headline(
-                    ComparisonWorkload.LATENCY,
-                    KAFKA,
-                    "Latency at 2,000 sends per second, native clients, 1 KiB",
-                    "每秒发送 2,000 条时的延迟，原生客户端，1 KiB"),
+                    "2,000 sends/s, native clients, equal lingers",
+                    "每秒发送 2,000 条，原生客户端，linger 相同"),
             new Headline(
                     ComparisonWorkload.CONSUME,
                     KAFKA,
-                    "Send, consume and acknowledge each message, native clients, 1 KiB",
-                    "发送、消费并逐条确认，原生客户端，1 KiB"),
-            new Headline(
-                    ComparisonWorkload.CONSUME,
-                    RABBITMQ,
-                    "Send, consume and acknowledge, 8 queues against 1, native clients, 1 KiB",
-                    "发送、消费并确认，8 个队列对 1 个队列，原生客户端，1 KiB"),
-            new Headline(
-                    ComparisonWorkload.SINGLE_SENDS_10,
-                    ROCKETMQ,
-                    "RocketMQ's producer without batches, 10 B",
-                    "RocketMQ 生产者单条发送，10 B"));
+                    "Send, consume and acknowledge, native clients",
+                    "发送、消费并确认，原生客户端"));
 
     private final ComparisonResults results;
     private final DocumentationLanguage language;
@@ -67,11 +52,12 @@ final class PublishedTables {
         this.language = language;
     }
 
-    /** Returns each row with the number of its setup, then the setups, and then the names of the omitted rows. */
+    /** Returns each row with the number of its setup, then the machines of the setups, and then the names of the omitted rows. */
     String formatBenchmarkTable() {
         StringBuilder text = new StringBuilder(formatHeader(append(
                 new ComparisonTables(results, language).summaryLabels(), language.selectTranslation("Setup", "环境"))));
         List<String> setups = new ArrayList<>();
+        Map<String, List<String>> setupNumbersByMachine = new LinkedHashMap<>();
         StringBuilder omitted = new StringBuilder();
         for (ComparisonRow row : results.rows()) {
             ComparisonTables tables = tablesOf(row);
@@ -80,19 +66,23 @@ final class PublishedTables {
                 continue;
             }
             String setup = tables.describeSetup();
+            if (!setups.contains(setup)) {
+                setups.add(setup);
+                setupNumbersByMachine
+                        .computeIfAbsent(tables.describeMachine(), unused -> new ArrayList<>())
+                        .add(Integer.toString(setups.size()));
+            }
             for (String metric : row.workload().summaryMetrics()) {
-                if (!setups.contains(setup)) {
-                    setups.add(setup);
-                }
                 text.append(formatRow(append(
                         tables.summaryCells(row.workload(), row.other(), metric),
                         Integer.toString(setups.indexOf(setup) + 1))));
             }
         }
         text.append('\n');
-        for (int i = 0; i < setups.size(); i++) {
-            text.append(format(language.selectTranslation("- Setup %d: %s.\n", "- 环境 %d：%s。\n"), i + 1, setups.get(i)));
-        }
+        setupNumbersByMachine.forEach((machine, numbers) -> text.append(format(
+                language.selectTranslation("- Setup %s: %s.\n", "- 环境 %s：%s。\n"),
+                String.join(language.selectTranslation(", ", "、"), numbers),
+                machine)));
         if (!omitted.isEmpty()) {
             text.append(language.selectTranslation(
                             "\nThese rows are omitted because of a [trend](#method) or an incomplete warm-up:\n\n",
@@ -102,32 +92,29 @@ final class PublishedTables {
         return text.toString();
     }
 
-    /** Returns the main comparisons, each with its result in words, and two lines of notes. */
+    /** Returns the main comparisons, each with its result in words, and a line that names each machine once. */
     String formatReadmeTable() {
         StringBuilder text = new StringBuilder(formatHeader(List.of(
                 language.selectTranslation("Compared with", "对比对象"),
-                language.selectTranslation("Workload", "负载"),
+                language.selectTranslation("Workload, 1 KiB", "负载，1 KiB"),
                 language.selectTranslation("Argosy's result", "Argosy 的结果"),
                 language.selectTranslation("Medians, Argosy first", "中位数（Argosy 在前）"))));
-        Set<String> setups = new LinkedHashSet<>();
+        Set<String> machines = new LinkedHashSet<>();
         for (Headline headline : HEADLINES) {
             results.row(headline.workload, headline.other)
                     .filter(ComparisonRow::isPublished)
                     .ifPresent(row -> {
                         text.append(
                                 formatReadmeRow(language.selectTranslation(headline.english, headline.chinese), row));
-                        setups.add(tablesOf(row).describeSetup());
+                        machines.add(tablesOf(row).describeMachine());
                     });
         }
-        return text + format(language.selectTranslation("""
-
-                Each system has three replicas. Argosy and RabbitMQ fsync before they acknowledge; Kafka and RocketMQ do not.
-                `scripts/bench-compare.sh` ran the systems of each row together on one machine: %s.
-                """, """
-
-                每个系统都有三个副本。Argosy 和 RabbitMQ 在确认之前执行 fsync，Kafka 和 RocketMQ 则不执行。
-                `scripts/bench-compare.sh` 在同一台机器上运行每一行的各个系统：%s。
-                """), String.join("; ", setups));
+        return text
+                + format(
+                        language.selectTranslation(
+                                "\n`scripts/bench-compare.sh` ran three replicas of each system on one machine: %s.\n",
+                                "\n`scripts/bench-compare.sh` 在同一台机器上为每个系统运行三个副本：%s。\n"),
+                        String.join("; ", machines));
     }
 
     private String formatReadmeRow(String title, ComparisonRow row) {

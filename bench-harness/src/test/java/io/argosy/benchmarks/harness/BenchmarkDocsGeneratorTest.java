@@ -74,8 +74,8 @@ class BenchmarkDocsGeneratorTest {
         "CONSUME, 40, 60, 2.0 times slower",
         "CONSUME, 110, 900, No significant difference",
         "CONSUME, 10, 90, No significant difference",
-        "LATENCY, 170, 190, 1.8 times slower",
-        "LATENCY, 40, 60, 2.0 times faster"
+        "LATENCY_EQUAL_LINGERS, 170, 190, 1.8 times slower",
+        "LATENCY_EQUAL_LINGERS, 40, 60, 2.0 times faster"
     })
     void readmeNamesTheFasterSystemUnlessTheRangesOverlap(
             ComparisonWorkload workload, double min, double max, String expected) {
@@ -176,11 +176,37 @@ class BenchmarkDocsGeneratorTest {
                 .contains(
                         "| 60 (60–60) | Kafka | 20 (20–20) | 3.00 | 1 |",
                         "| 10 (10–10) | RabbitMQ | 5 (5–5) | 2.00 | 2 |",
-                        "Setup 1: commit `b`, Linux 2.",
-                        "Setup 2: commit `a`, Linux 1.");
+                        "Setup 1: Linux 2.",
+                        "Setup 2: Linux 1.");
         assertThat(Files.readAllLines(root.resolve(BenchmarkDocsGenerator.RESULTS_FILE)))
                 .hasSize(6)
                 .noneMatch(line -> line.contains("777"));
+    }
+
+    @Test
+    void readmeComparesWithKafkaWithFsyncAndNotWithDledger() throws IOException {
+        assertThat(Files.readString(ROOT.resolve("README.md")))
+                .contains("| Kafka with fsync and TLS |")
+                .doesNotContain("| RocketMQ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"109, about Kafka's rate", "92, about Kafka's rate", "130, 1.3 times Kafka's rate"})
+    void readmeGivesTheCostOfThreeBrokerGroupsAndRanksNoCloseRates(int rate, String expected, @TempDir Path directory)
+            throws IOException {
+        String round = """
+                {"setup":"%s","client":"kafka","groups":3,"mbit":10,"messagesPerSecond":%d,"serverCpuMicros":%d,"residentMiB":%d}
+                """;
+        Path results = Files.writeString(
+                directory.resolve("hosts.jsonl"),
+                round.formatted("kafka", 100, 10, 10)
+                        + round.formatted("groups-1", 40, 20, 20)
+                        + round.formatted("groups-3", rate, 31, 44));
+
+        assertThat(HostsTables.read(results).formatReadmeSummary(DocumentationLanguage.ENGLISH))
+                .contains(
+                        "One broker group reaches 0.4 times Kafka's rate.",
+                        "Three reach " + expected + ", with 3.1 times its CPU time and 4.4 times its memory.");
     }
 
     @Test
@@ -212,7 +238,7 @@ class BenchmarkDocsGeneratorTest {
         BenchmarkDocsGenerator.publishFailover(root, FailoverTables.read(run));
 
         assertThat(Files.readString(root.resolve("docs/operate/failover.md")))
-                .contains("Pauses with Kafka", "| `b` | 9 | 8 | 2.5 (2) |")
+                .contains("Pauses with Kafka", "| 9 | 8 | 2.5 (2) |")
                 .doesNotContain("777");
     }
 

@@ -69,12 +69,12 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void readmeShowsSevenRowsOfAFullRun() throws Exception {
+    void readmeShowsSixRowsOfAFullRun() throws Exception {
         ComparisonResults results = run(Part.values());
         var tables = new PublishedTables(results, DocumentationLanguage.ENGLISH);
 
         assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
-                .hasSize(7);
+                .hasSize(6);
         assertThat(new ComparisonTables(results, DocumentationLanguage.ENGLISH).allTables())
                 .contains("| RabbitMQ | 5 |");
     }
