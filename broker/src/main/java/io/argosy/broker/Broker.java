@@ -257,6 +257,7 @@ public final class Broker implements AutoCloseable {
             ports.clusterSettingsSync.poll();
             ports.clientServer.endRevokedReceiveCalls();
             ports.topicAndGroupSync.poll();
+            ports.peerSettingsCopier.poll();
             ports.queueListRecorder.poll();
             ports.pollPlacements();
         };

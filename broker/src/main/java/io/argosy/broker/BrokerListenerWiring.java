@@ -25,6 +25,7 @@ import io.argosy.broker.protocol.registration.BrokerRoutes;
 import io.argosy.broker.protocol.registration.ClusterRoutes;
 import io.argosy.broker.protocol.registration.ClusterSettingsSync;
 import io.argosy.broker.protocol.registration.NameServerRegistrar;
+import io.argosy.broker.protocol.registration.PeerSettingsCopier;
 import io.argosy.broker.protocol.registration.QueueListRecorder;
 import io.argosy.broker.protocol.registration.SettingsSyncStartupGate;
 import io.argosy.broker.protocol.registration.TopicAndGroupSettingsSync;
@@ -87,6 +88,7 @@ final class BrokerListenerWiring {
     final BrokerGroupConnections otherBrokerGroupConnections;
     final ClusterSettingsSync clusterSettingsSync;
     final TopicAndGroupSettingsSync topicAndGroupSync;
+    final PeerSettingsCopier peerSettingsCopier;
     final QueueListRecorder queueListRecorder;
     final ReplicaAddressBook addressBook;
     volatile Supplier<String> moveDescription = () -> "";
@@ -139,6 +141,10 @@ final class BrokerListenerWiring {
                 topicAndGroupSync::isSynced);
         replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
         clusterSettingsSync = new ClusterSettingsSync(leading, otherBrokerGroupConnections, startupGate, context.clock);
+        peerSettingsCopier = new PeerSettingsCopier(
+                leading.settingsWait(),
+                () -> leading.brokerGroups().orElseThrow().survey(),
+                List.of(topicAndGroupSync::copyFromAll, clusterSettingsSync::copyFromAll));
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);
         state.machine().onRoleChange(leaderChanges::onRoleChange);

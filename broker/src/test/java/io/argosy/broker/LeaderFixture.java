@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
@@ -21,6 +22,7 @@ import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.PreTrimHook;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.SettingsCopyWait;
 import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.legacy.SavingRetention;
@@ -107,6 +109,9 @@ public final class LeaderFixture {
 
     /** Set before the first message. */
     public AutoCreate autoCreate = AutoCreate.DEFAULT;
+
+    /** Set before the retention is created. By default, the broker group has no peers. */
+    public SettingsCopyWait settingsWait = new SettingsCopyWait(List::of, new FakeLeadership(), () -> 0);
 
     public WriteGate gate = OPEN_WRITE_GATE;
     private final Random random = new Random(1);

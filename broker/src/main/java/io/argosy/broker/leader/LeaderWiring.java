@@ -53,6 +53,7 @@ import io.argosy.broker.leader.retention.OrphanedMessageCanceler;
 import io.argosy.broker.leader.retention.PendingMessageBudget;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.SettingsCopyWait;
 import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.retention.TopicAtRisk;
@@ -147,6 +148,7 @@ public final class LeaderWiring {
     private final Dependencies dependencies;
     private final CommandProposer proposer;
     private final LeadershipTracker leadership;
+    private final SettingsCopyWait settingsWait;
     private final ClientRegistry clients;
     private final TopicAccessChecker topicAccess;
     private final ConsumeService service;
@@ -183,6 +185,7 @@ public final class LeaderWiring {
                 dependencies.group, () -> state.backup().current().mode());
         proposer = new CommandProposer(node, state.machine()::result, fence);
         leadership = new LeadershipTracker(dependencies.self);
+        settingsWait = new SettingsCopyWait(state.directory()::peerNames, leadership, dependencies.nanoClock);
         state.machine().onRoleChange(leadership::onRoleChanged);
         state.machine().onApplied(this::onApplied);
         // Message bodies are stored only in the log, so Raft must keep every entry that retention has not deleted.
@@ -237,7 +240,7 @@ public final class LeaderWiring {
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,
                 state.consumerGroups(),
-                () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS),
+                () -> mayDelete() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
                     consumerGroups.onGroupDeleted(group);
@@ -247,8 +250,7 @@ public final class LeaderWiring {
                 dependencies.nanoClock);
         var traces = dependencies.topicDefaults.traces();
         backlogs = new TopicBacklogs(state, consumerGroupExpiry::isExpired, traces, clock, dependencies.nanoClock);
-        purger = new DeletedResourcePurger(
-                state, proposer, () -> leadership.view().isLeader(), clock);
+        purger = new DeletedResourcePurger(state, proposer, this::mayDelete, clock);
         deletionMonitor = new UnreadDeletionMonitor(
                 state.consumerGroups(), state.topics(), traces, state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
@@ -384,6 +386,10 @@ public final class LeaderWiring {
         });
     }
 
+    private boolean mayDelete() {
+        return leadership.view().isLeader() && settingsWait.allowsDeletions();
+    }
+
     /** Updates the gate first, so that a new leader knows which reserves are full before it serves sends. */
     private void onApplied(List<LogEntry> entries) {
         gate.onApplied(entries);
@@ -443,6 +449,7 @@ public final class LeaderWiring {
      */
     public void runPeriodicTasks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         featureLevelComponents.upgrader().pollAndUpgradeIfDue(featureLevel);
+        settingsWait.onSpaceMeasured(retention.gate().logUsedRatio(), gate.fullTopics());
         consumerGroupExpiry.check();
         kafkaTransactions.poll(dependencies.nanoClock.getAsLong());
         brokerGroups.ifPresent(BrokerGroupCluster::poll);
@@ -636,6 +643,10 @@ public final class LeaderWiring {
 
     public LogRetention retention() {
         return retention;
+    }
+
+    public SettingsCopyWait settingsWait() {
+        return settingsWait;
     }
 
     public Archiver archiver() {

@@ -1,6 +1,9 @@
 package io.argosy.broker.leader.retention;
 
-/** Why retention frees no space in a storage that is nearly full. */
+/**
+ * Why retention frees no space. Except for {@link #JOB_FAILED} and {@link #PEER_SETTINGS}, an obstacle is reported
+ * only in a storage that is nearly full.
+ */
 public enum RetentionObstacle {
     NONE(""),
     JOB_FAILED("old entries cannot be moved or copied, and the leader's log has the cause"),
@@ -8,7 +11,8 @@ public enum RetentionObstacle {
     COMPACTION_FAILED("a topic cannot be compacted, and the leader's log has the cause"),
     DISK_SPACE("no message is deleted until the disks of most replicas have been short of space for an hour"),
     UNDELETABLE_MESSAGES("the remaining messages must not be deleted"),
-    OPEN_SEGMENT("the deleted messages are in the newest log segment");
+    OPEN_SEGMENT("the deleted messages are in the newest log segment"),
+    PEER_SETTINGS("no message is deleted until the settings of the other broker groups are copied");
 
     private final String description;
 

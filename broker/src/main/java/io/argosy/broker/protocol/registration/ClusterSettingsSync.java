@@ -14,6 +14,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,30 +81,43 @@ public final class ClusterSettingsSync {
         if (!groupsInFlight.add(target.group())) {
             return;
         }
-        String address = target.address();
-        DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
-        settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
-        var unused = connections
-                .send(address, AdminGrpc.getDescribeSettingsMethod(), request.build())
-                .whenComplete((response, failure) -> {
-                    if (failure != null) {
-                        if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
-                            startupGate.onResponse(false); // That broker group is too old to have cluster settings.
-                        }
-                        logFailure(address + ": " + failure.getMessage());
-                    } else {
-                        onResponse(address, response);
-                    }
-                    groupsInFlight.remove(target.group());
-                });
+        var unused = copyFrom(target.address()).whenComplete((copied, failure) -> {
+            if (failure != null) {
+                if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
+                    startupGate.onResponse(false); // That broker group is too old to have cluster settings.
+                }
+                logFailure(target.address() + ": " + failure.getMessage());
+            }
+            groupsInFlight.remove(target.group());
+        });
     }
 
-    private void onResponse(String address, DescribeSettingsResponse response) {
+    /** Implements {@link PeerSettingsCopier.Source}. The cluster settings include the storage limits of namespaces. */
+    public CompletableFuture<Boolean> copyFromAll(List<String> addresses) {
+        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+        for (String address : addresses) {
+            all = all.thenCombine(copyFrom(address), Boolean::logicalAnd);
+        }
+        return all;
+    }
+
+    /** Returns a future of whether nothing is left to copy from that broker. */
+    private CompletableFuture<Boolean> copyFrom(String address) {
+        DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
+        settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
+        return connections
+                .send(address, AdminGrpc.getDescribeSettingsMethod(), request.build())
+                .thenCompose(response -> proposeNewerSettings(address, response));
+    }
+
+    private CompletableFuture<Boolean> proposeNewerSettings(String address, DescribeSettingsResponse response) {
         startupGate.onResponse(response.hasTable());
         if (!response.hasTable()
-                || !ClusterSettingsConverter.isValid(response.getTable().getStamp())
-                || !shouldSync()) {
-            return;
+                || !ClusterSettingsConverter.isValid(response.getTable().getStamp())) {
+            return CompletableFuture.completedFuture(true);
+        }
+        if (!shouldSync()) {
+            return CompletableFuture.completedFuture(false);
         }
         ReplaceClusterSettings theirs = ClusterSettingsConverter.toCommand(
                 clock.millis(), ReplaceClusterSettings.NO_BASE_VERSION, response.getTable());
@@ -111,17 +125,18 @@ public final class ClusterSettingsSync {
         if (own.isPresent()
                 && !own.get().version().cluster().equals(theirs.version().cluster())) {
             logFailure(address + " has the users and permissions of another cluster: both keep their own");
-        } else {
-            leader.proposer()
-                    .propose(
-                            theirs,
-                            ClusterSettingsApplier.Outcome.class,
-                            outcome -> log.info(
-                                    "users and permissions copied from={} version={} done={}",
-                                    address,
-                                    theirs.version().version(),
-                                    outcome.isDone()));
+            return CompletableFuture.completedFuture(true);
         }
+        CompletableFuture<Boolean> applied = new CompletableFuture<>();
+        leader.proposer().propose(theirs, ClusterSettingsApplier.Outcome.class, outcome -> {
+            log.info(
+                    "users and permissions copied from={} version={} done={}",
+                    address,
+                    theirs.version().version(),
+                    outcome.isDone());
+            applied.complete(outcome.isDone());
+        });
+        return applied;
     }
 
     /** Logs a failure only if it differs from the previous one. */

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -40,6 +41,9 @@ public final class TopicAndGroupSettingsSync {
 
     /** The polled replicas, by admin address. */
     private final Map<String, SourceReplica> sourceReplicasByAddress = new HashMap<>();
+
+    /** The sources of {@link #copyFromAll}. They are separate, because a poll that is in flight may have missed a change. */
+    private final Map<String, SourceReplica> leadersByAddress = new ConcurrentHashMap<>();
 
     private int roundRobinIndex;
     private volatile boolean initialSyncDone;
@@ -95,6 +99,19 @@ public final class TopicAndGroupSettingsSync {
                 .requestSettings();
     }
 
+    /** Implements {@link PeerSettingsCopier.Source}. Call it only after the previous call has completed. */
+    public CompletableFuture<Boolean> copyFromAll(List<String> addresses) {
+        leadersByAddress.keySet().retainAll(addresses);
+        // The first pages of an interrupted copy may have changed since.
+        leadersByAddress.values().removeIf(SourceReplica::hasMorePages);
+        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+        for (String address : addresses) {
+            SourceReplica leader = leadersByAddress.computeIfAbsent(address, SourceReplica::new);
+            all = all.thenCombine(leader.copyRemainingPages(), Boolean::logicalAnd);
+        }
+        return all;
+    }
+
     /**
      * The progress of copying another broker group's settings, which arrive in pages.
      *
@@ -121,6 +138,29 @@ public final class TopicAndGroupSettingsSync {
             if (!requestInFlight.compareAndSet(false, true)) {
                 return;
             }
+            var unused = copyNextPage().whenComplete((copied, failure) -> {
+                if (failure != null) {
+                    onSyncFailed(String.valueOf(failure.getMessage()));
+                }
+                requestInFlight.set(false);
+            });
+        }
+
+        boolean hasMorePages() {
+            return !progress.pageToken.isEmpty();
+        }
+
+        CompletableFuture<Boolean> copyRemainingPages() {
+            return copyNextPage().thenCompose(copied -> {
+                if (copied && hasMorePages()) {
+                    return copyRemainingPages();
+                }
+                return CompletableFuture.completedFuture(copied);
+            });
+        }
+
+        /** Returns a future of whether the page is copied. Otherwise, the next call requests it again. */
+        private CompletableFuture<Boolean> copyNextPage() {
             SyncProgress before = progress;
             long topicsVersion = synchronizer.topics().version();
             boolean first = before.pageToken.isEmpty();
@@ -130,9 +170,9 @@ public final class TopicAndGroupSettingsSync {
                     .setWithReserves(features.isOn(Feature.RESERVES))
                     .setFeatureLevel(features.current())
                     .build();
-            var unused = connections
+            return connections
                     .send(address, AdminGrpc.getListChangedSettingsMethod(), request)
-                    .thenCompose(page -> proposeNewerSettings(page).thenAccept(all -> {
+                    .thenCompose(page -> proposeNewerSettings(page).thenApply(all -> {
                         if (all) {
                             progress = first
                                     ? new SyncProgress(page.getRevision(), topicsVersion, page.getNext())
@@ -141,13 +181,8 @@ public final class TopicAndGroupSettingsSync {
                                 initialSyncDone = true;
                             }
                         }
-                    }))
-                    .whenComplete((done, failure) -> {
-                        if (failure != null) {
-                            onSyncFailed(String.valueOf(failure.getMessage()));
-                        }
-                        requestInFlight.set(false);
-                    });
+                        return all;
+                    }));
         }
 
         /** Completes with true once this replica has applied all of the page's newer settings. */

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.store;
 
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -175,10 +176,13 @@ public final class BrokerStateMachine implements StateMachine {
         return !diskFull;
     }
 
-    /** Returns whether the command helps to free space, and so must be accepted even when the log is full. */
+    /**
+     * Returns whether the command helps to free space, and so must be accepted even when the log is full. That includes a
+     * topic's copied settings, without which retention would delete by outdated ones.
+     */
     @Override
     public boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
-        return payload.hasRemaining() && SPACE_FREEING_CODES.contains(payload.get(payload.position()));
+        return payload.hasRemaining() && (SPACE_FREEING_CODES.contains(payload.get(payload.position())) || ConfigureTopic.isCopy(payload));
     }
 
     private void onDiskFull(NoSpaceException failure) {
