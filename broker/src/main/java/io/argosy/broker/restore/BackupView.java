@@ -16,6 +16,7 @@ import java.util.UUID;
  * @param currentTimeline the timeline that the original broker group writes or last wrote, which a take-over seals
  * @param highestTerm the highest Raft term in any readable timeline
  * @param hasOwnSeal whether the restored broker group has sealed any readable timeline
+ * @param isCurrentTimelineSealed whether the restored broker group has sealed the current timeline
  * @param ambiguousTimelineReason why another timeline could be the current one; empty if none can
  */
 record BackupView(
@@ -23,6 +24,7 @@ record BackupView(
         Timeline currentTimeline,
         long highestTerm,
         boolean hasOwnSeal,
+        boolean isCurrentTimelineSealed,
         Optional<String> ambiguousTimelineReason) {
 
     /** Reads the backup for the restored broker group {@code self}. */
@@ -41,10 +43,16 @@ record BackupView(
             Timeline current = head.seal().isEmpty()
                     ? restored
                     : currentTimeline(archive, self).orElse(restored);
-            return new BackupView(restored, current, highestTerm, hasOwnSeal, Optional.empty());
+            return new BackupView(
+                    restored, current, highestTerm, hasOwnSeal, current.head().isSealedBy(self), Optional.empty());
         } catch (ArchiveException e) {
             return new BackupView(
-                    restored, restored, highestTerm, hasOwnSeal, Optional.of(BackupReplayer.describeFailure(e)));
+                    restored,
+                    restored,
+                    highestTerm,
+                    hasOwnSeal,
+                    head.isSealedBy(self),
+                    Optional.of(BackupReplayer.describeFailure(e)));
         }
     }
 
@@ -63,10 +71,6 @@ record BackupView(
                 .filter(timeline -> timeline.head().isSealedBy(self))
                 .findFirst()
                 .or(() -> newest);
-    }
-
-    boolean isCurrentTimelineSealedBy(UUID group) {
-        return currentTimeline.head().isSealedBy(group);
     }
 
     boolean restoresCurrentTimeline() {

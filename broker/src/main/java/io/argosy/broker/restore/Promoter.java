@@ -126,10 +126,9 @@ record Promoter(
                     () -> replayer.progress().state() == RestoreState.RESTORE_STATE_FAILED
                             ? dependencies.peers().queryState(true)
                             : paused));
-            UUID self = file.membership().orElseThrow().groupUuid();
             if (request.getTakeOver()
                     && checked.backup()
-                            .filter(view -> view.isCurrentTimelineSealedBy(self))
+                            .filter(BackupView::isCurrentTimelineSealed)
                             .isEmpty()) {
                 throw new PromotionRejectedException("the backup changed during the promotion, and its current timeline"
                         + " is not sealed: run the command again"

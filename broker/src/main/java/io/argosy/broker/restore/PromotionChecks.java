@@ -142,11 +142,6 @@ final class PromotionChecks {
         return replayResult.progress().state() == RestoreState.RESTORE_STATE_FAILED;
     }
 
-    private boolean isCurrentTimelineSealed() {
-        return backup.filter(view -> view.isCurrentTimelineSealedBy(membership.groupUuid()))
-                .isPresent();
-    }
-
     /** If this replica cannot read the rest of the backup, another one may have replayed more. */
     private void extendToLongestReplicaLog() {
         for (SyncStandbyResponse other : memberStates) {
@@ -246,7 +241,7 @@ final class PromotionChecks {
         BackupView view = backup.get();
         JournalHead head = (chosen ? view.restoredTimeline() : view.currentTimeline()).head();
         // Before the seal, the primary may have uploaded more since the replay caught up.
-        boolean follows = !isCurrentTimelineSealed()
+        boolean follows = !view.isCurrentTimelineSealed()
                 && !hasReplayFailed()
                 && BackupReplayer.containsRange(
                         head, logEnd.index(), head.lastPosition().index());
@@ -321,7 +316,7 @@ final class PromotionChecks {
             return failedCheck(backupUnreadableReason() + copy);
         }
         JournalHead current = backup.get().currentTimeline().head();
-        if (current.seal().isPresent() && !isCurrentTimelineSealed()) {
+        if (current.seal().isPresent() && !backup.get().isCurrentTimelineSealed()) {
             return failedCheck(backupSealedReason(current));
         }
         try {
@@ -380,7 +375,7 @@ final class PromotionChecks {
                         + " restore.from, or give this cluster its own backup.url");
             }
         }
-        return passedCheck((isCurrentTimelineSealed() ? "has fenced" : "fences") + " broker group "
+        return passedCheck((backup.orElseThrow().isCurrentTimelineSealed() ? "has fenced" : "fences") + " broker group "
                 + current.owner().groupUuid()
                 + (sameStore ? "" : "; the backup continues in another store, because backup.url differs"));
     }

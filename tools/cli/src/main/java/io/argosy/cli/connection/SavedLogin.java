@@ -65,8 +65,11 @@ public final class SavedLogin {
                     CommandFailure.rejected("you are not logged in at " + settings.issuer() + "; run 'argosy login'"));
             try {
                 LoginTokens current = client.renewIfDue(saved);
-                cached = Optional.of(current.equals(saved) ? saved : write(current));
-                return current;
+                if (!current.equals(saved)) {
+                    return write(current);
+                }
+                cached = Optional.of(saved);
+                return saved;
             } catch (CommandFailure e) {
                 throw e.isRejected() ? CommandFailure.rejected(e.getMessage() + "; run 'argosy login'") : e;
             }
