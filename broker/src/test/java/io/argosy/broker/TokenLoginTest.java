@@ -536,7 +536,8 @@ final class TokenLoginTest {
 
     @Test
     void auditLogNamesThePersonBehindAForwardedChange() throws Exception {
-        String token = provider.sign(provider.claims("first").claim("email", "anna@example.com"));
+        String token = provider.sign(
+                provider.claims("first").claim("email", "anna@example.com").claim("email_verified", true));
         Logger audit = (Logger) LoggerFactory.getLogger("audit");
         audit.setLevel(Level.INFO);
         var lines = record(audit);

@@ -126,7 +126,8 @@ public final class ClusterSettingsDiff {
                 .filter(issuer -> !before.contains(issuer))
                 .forEach(issuer -> changes.add("issuer " + issuer.getUrl() + " with audience "
                         + String.join(" or ", issuer.getAudiencesList())
-                        + (issuer.getCaCertificates().isEmpty() ? "" : " and its own CA")));
+                        + (issuer.getCaCertificates().isEmpty() ? "" : " and its own CA")
+                        + (issuer.getAssumeEmailVerified() ? " and assume-email-verified" : "")));
         before.stream()
                 .map(TokenIssuer::getUrl)
                 .filter(url ->

@@ -25,7 +25,7 @@ record TokenCheckHandler(TokenVerifier tokens) {
                 identity.token().map(TokenCheckHandler::toProto).ifPresent(response::setToken);
                 response.setUser(identity.user())
                         .setProblem(identity.failureReason())
-                        .addAllClaims(TokenVerifier.claimsOf(authorization));
+                        .addAllClaims(tokens.claimsOf(authorization));
             }
             call.respond(response.build());
         });

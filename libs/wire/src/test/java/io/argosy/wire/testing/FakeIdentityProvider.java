@@ -251,6 +251,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
         validRefreshTokens.add(refreshToken);
         String accessToken = sign(claims("id-of-" + person)
                 .claim("email", person + "@example.com")
+                .claim("email_verified", true)
                 .claim("groups", groups));
         Map<String, Object> response = new HashMap<>(Map.of(
                 "access_token",

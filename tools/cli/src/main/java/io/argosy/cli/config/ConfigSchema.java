@@ -80,6 +80,12 @@ final class ConfigSchema {
                             settings -> permissions(settings, AccessTable.WILDCARD_USER),
                             (settings, desired) -> setPermissions(settings, AccessTable.WILDCARD_USER, desired))));
 
+    static final Setting<TokenIssuer.Builder, TokenIssuer.Builder, Boolean> ASSUME_EMAIL_VERIFIED_SETTING = Setting.of(
+            "assume-email-verified",
+            ValueType.BOOLEAN,
+            TokenIssuer.Builder::getAssumeEmailVerified,
+            TokenIssuer.Builder::setAssumeEmailVerified);
+
     static final Section<TokenIssuer.Builder, TokenIssuer.Builder> ISSUERS = new Section<>(
             "issuers",
             "issuer",
@@ -96,7 +102,8 @@ final class ConfigSchema {
                             "ca-certificates",
                             ValueType.CERTIFICATES,
                             TokenIssuer.Builder::getCaCertificates,
-                            TokenIssuer.Builder::setCaCertificates)));
+                            TokenIssuer.Builder::setCaCertificates),
+                    ASSUME_EMAIL_VERIFIED_SETTING));
 
     static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES = new Section<>(
             "namespaces",

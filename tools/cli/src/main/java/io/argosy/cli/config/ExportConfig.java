@@ -104,12 +104,21 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         ObjectNode issuers = all.putObject(ConfigSchema.ISSUERS.key());
         settings.getTokenIssuersBuilderList().stream()
                 .sorted(Comparator.comparing(TokenIssuer.Builder::getUrl))
-                .forEach(issuer -> issuers.set(issuer.getUrl(), ConfigSchema.ISSUERS.export(issuer)));
+                .forEach(issuer -> issuers.set(issuer.getUrl(), exportIssuer(issuer)));
         // The export of a cluster without an issuer stays readable for older CLIs.
         if (issuers.isEmpty()) {
             all.remove(ConfigSchema.ISSUERS.key());
             users.forEach(user -> ((ObjectNode) user).remove(ConfigSchema.LOGIN_SETTING.name()));
         }
+    }
+
+    /** Omits the default of a newer setting, so that older CLIs can apply the export. */
+    private static ObjectNode exportIssuer(TokenIssuer.Builder issuer) {
+        ObjectNode values = ConfigSchema.ISSUERS.export(issuer);
+        if (!issuer.getAssumeEmailVerified()) {
+            values.remove(ConfigSchema.ASSUME_EMAIL_VERIFIED_SETTING.name());
+        }
+        return values;
     }
 
     private static void addTopics(ClusterState cluster, ObjectNode topics) {

@@ -53,6 +53,10 @@ public final class OidcCommand extends ParentCommand {
             "Value that a token's claim 'aud' must have. Repeat the option to accept several";
     private static final String CA_FILE =
             "PEM file with the CA of the provider's server, which is stored in the cluster";
+    private static final String ASSUME_EMAIL_VERIFIED =
+            "Trust the claim 'email' in login rules and the audit log unless 'email_verified' is false. By default,"
+                    + " 'email_verified' or 'xms_edov' must be true. Use it only if nobody can choose their own address"
+                    + " at the provider";
 
     @Command(
             name = "add",
@@ -72,6 +76,9 @@ public final class OidcCommand extends ParentCommand {
                 description = CA_FILE + " (default: the CAs of the brokers' JVM)")
         private @Nullable Path caFile;
 
+        @Option(names = "--assume-email-verified", description = ASSUME_EMAIL_VERIFIED)
+        private boolean assumeEmailVerified;
+
         @Override
         public Integer call() {
             CommandFailure.throwUsageErrorIf(TokenIssuers.urlProblem(url));
@@ -79,6 +86,7 @@ public final class OidcCommand extends ParentCommand {
                     .setUrl(url)
                     .addAllAudiences(new TreeSet<>(audiences))
                     .setCaCertificates(caFile == null ? "" : CaCertificates.read(caFile))
+                    .setAssumeEmailVerified(assumeEmailVerified)
                     .build();
             return store(connection, url, draft -> {
                 if (!draft.settings.getTokenIssuersList().contains(issuer)) {
@@ -94,8 +102,7 @@ public final class OidcCommand extends ParentCommand {
 
     @Command(
             name = "alter",
-            description =
-                    "Replaces the audiences or the CA of an issuer. Tokens for a removed audience are rejected at once.",
+            description = "Changes the settings of an issuer. Tokens for a removed audience are rejected at once.",
             footer = "argosy cluster oidc alter https://sso.example.com/realms/acme --audience argosy --audience mq")
     static final class Alter extends ClusterClientCommand implements Callable<Integer> {
 
@@ -108,10 +115,18 @@ public final class OidcCommand extends ParentCommand {
         @Option(names = "--ca-file", paramLabel = "FILE|none", description = CA_FILE)
         private @Nullable Path caFile;
 
+        @Option(
+                names = "--assume-email-verified",
+                arity = "1",
+                paramLabel = "true|false",
+                description = ASSUME_EMAIL_VERIFIED)
+        private @Nullable Boolean assumeEmailVerified;
+
         @Override
         public Integer call() {
             CommandFailure.throwUsageErrorIf(
-                    audiences.isEmpty() && caFile == null, "nothing to change: specify --audience or --ca-file");
+                    audiences.isEmpty() && caFile == null && assumeEmailVerified == null,
+                    "nothing to change: specify --audience, --ca-file or --assume-email-verified");
             Optional<String> ca = Optional.ofNullable(caFile)
                     .map(file -> file.toString().equals("none") ? "" : CaCertificates.read(file));
             return store(connection, url, draft -> {
@@ -120,6 +135,9 @@ public final class OidcCommand extends ParentCommand {
                     issuer.clearAudiences().addAllAudiences(new TreeSet<>(audiences));
                 }
                 ca.ifPresent(issuer::setCaCertificates);
+                if (assumeEmailVerified != null) {
+                    issuer.setAssumeEmailVerified(assumeEmailVerified);
+                }
             });
         }
     }
@@ -133,7 +151,8 @@ public final class OidcCommand extends ParentCommand {
                     "Issuer",
                     Row.FIELDS.addTo(JsonDocuments.newObject(), row),
                     "saved the issuer " + url + ", with the audience "
-                            + String.join(" or ", row.issuer.getAudiencesList()));
+                            + String.join(" or ", row.issuer.getAudiencesList())
+                            + (row.issuer.getAssumeEmailVerified() ? "; its email addresses count as verified" : ""));
             List<String> problems =
                     TokenTestCommand.checkReplicas(admin, CheckTokenRequest.getDefaultInstance()).stream()
                             .flatMap(replica -> replica.issuerProblems(url::equals))
@@ -153,7 +172,9 @@ public final class OidcCommand extends ParentCommand {
                 .json("users", row -> usersOf(row.settings, row.issuer.getUrl()))
                 .column(
                         "USERS",
-                        row -> usersOf(row.settings, row.issuer.getUrl()).size());
+                        row -> usersOf(row.settings, row.issuer.getUrl()).size())
+                .json("assumeEmailVerified", row -> row.issuer.getAssumeEmailVerified())
+                .column("EMAIL", row -> row.issuer.getAssumeEmailVerified() ? "assumed" : "verified");
     }
 
     @Command(

@@ -176,11 +176,36 @@ final class CompanyLoginTest extends ClusterPerClass {
     @Test
     void disabledUserWithASubjectRuleBlocksOnePerson() {
         asPerson("login").assertSucceeded();
+        runOk("user alter ops --login sub=id-of-anna");
 
         runOk("user create blocked --disabled --login sub=id-of-anna");
 
         asPerson("topic list").assertFailed(4, "user 'blocked' is disabled");
         runOk("user delete blocked --yes");
+    }
+
+    @Test
+    void emailWithoutVerificationLogsInOnlyWhileItsIssuerAssumesIt() throws IOException {
+        runOk("user alter ops --login email=chief@example.com");
+        String token = tokenFile(provider.sign(provider.claims("a").claim("email", "chief@example.com")));
+        asPerson("user whoami --token-file", token).assertFailed(4, "--assume-email-verified true");
+        assertThat(runOk("export --sections issuers").out()).doesNotContain("assume-email-verified");
+
+        runOk("cluster oidc alter", provider.url(), "--assume-email-verified", "true");
+        runOk("cluster oidc alter", provider.url(), "--audience=argosy");
+        runOk("cluster oidc add", provider.url(), "--audience=argosy", "--assume-email-verified");
+        asPerson("user whoami --token-file", token).assertOutContains("ops (chief@example.com");
+        assertThat(runOk("cluster oidc list -o json").items().findValuesAsText("assumeEmailVerified"))
+                .containsExactly("true");
+        assertThat(runOk("audit list -o json").out()).contains("and assume-email-verified");
+        Path exported = Files.writeString(
+                home.resolve("cluster.yaml"), runOk("export --sections issuers").out());
+
+        runOk("cluster oidc alter", provider.url(), "--assume-email-verified", "false");
+        asPerson("user whoami --token-file", token).assertFailed(4, "no login rule matches a ");
+
+        runOk("apply -f", exported.toString()).assertOutContains("assume-email-verified");
+        asPerson("user whoami --token-file", token).assertOutContains("ops (chief@example.com");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.access.token;
 
 import com.nimbusds.jwt.JWTClaimsSet;
+import io.argosy.proto.v1.TokenIssuer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,12 +20,12 @@ final class TokenClaims {
     record Claim(String name, String value) {}
 
     /** Returns each value that a login rule can match. An array gives one value per element. */
-    static Set<Claim> matchable(JWTClaimsSet claims) {
+    static Set<Claim> matchable(JWTClaimsSet claims, TokenIssuer issuer) {
         Set<Claim> found = new LinkedHashSet<>();
         claims.getClaims().forEach((name, value) -> {
             if (name.equals("scope") && value instanceof String scopes) {
                 collect(name, List.of(scopes.split(" ", -1)), found);
-            } else if (!name.equals("email") || isEmailTrusted(claims)) {
+            } else if (!name.equals("email") || isEmailTrusted(claims, issuer)) {
                 collect(name, value, found);
             }
         });
@@ -41,15 +42,36 @@ final class TokenClaims {
         }
     }
 
-    /** Many providers let people enter any address, and mark it as unverified. */
-    private static boolean isEmailTrusted(JWTClaimsSet claims) {
-        return !String.valueOf(claims.getClaim("email_verified")).equals("false");
+    /**
+     * Many providers let people enter any address, so it counts only if the token says that it is verified. Entra ID says
+     * so in {@code xms_edov}, and all others in {@code email_verified}.
+     */
+    static boolean isEmailTrusted(JWTClaimsSet claims, TokenIssuer issuer) {
+        if (deniesEmailVerification(claims)) {
+            return false;
+        }
+        if (issuer.getAssumeEmailVerified()) {
+            return true;
+        }
+        Object domainVerified = claims.getClaim("xms_edov");
+        return isTrue(domainVerified != null ? domainVerified : claims.getClaim("email_verified"));
+    }
+
+    /** Returns whether the token has {@code email_verified: false}, which no setting overrides. */
+    static boolean deniesEmailVerification(JWTClaimsSet claims) {
+        return String.valueOf(claims.getClaim("email_verified")).equals("false");
+    }
+
+    /** Some providers send a boolean as a string or a number. */
+    private static boolean isTrue(@Nullable Object value) {
+        String text = String.valueOf(value);
+        return text.equalsIgnoreCase("true") || text.equals("1");
     }
 
     /** Returns the most readable name of the token's holder. The token must have a subject. */
-    static String person(JWTClaimsSet claims) {
+    static String person(JWTClaimsSet claims, TokenIssuer issuer) {
         return Stream.of("email", "preferred_username", "upn", "sub")
-                .filter(name -> !name.equals("email") || isEmailTrusted(claims))
+                .filter(name -> !name.equals("email") || isEmailTrusted(claims, issuer))
                 .map(claims::getClaim)
                 .filter(value -> value instanceof String text && !text.isBlank())
                 .map(value -> printable(value.toString()))

@@ -38,7 +38,8 @@ public final class TokenVerifier implements AutoCloseable {
     /** While tokens with an unknown signature arrive, the keys are fetched again at this interval. */
     private static final long RECHECK_INTERVAL_MILLIS = 10_000;
 
-    private record Verified(TokenLogin login, long notBeforeMillis, IssuerKeys keys, Snapshot snapshot) {
+    private record Verified(
+            TokenLogin login, String ignoredEmailNote, long notBeforeMillis, IssuerKeys keys, Snapshot snapshot) {
         @SuppressWarnings("ReferenceEquality") // Each fetch makes a new snapshot, and comparing keys is slow.
         boolean hasCurrentKeys(long nowMillis) {
             return snapshot == keys.snapshot() && snapshot.isCurrent(nowMillis);
@@ -152,14 +153,14 @@ public final class TokenVerifier implements AutoCloseable {
         if (!takesFirst && !login.users().contains(user)) {
             return rejectedToken(login.person() + " can log in as " + String.join(" or ", login.users())
                     + (user.isEmpty() ? "" : ", but not as '" + TokenClaims.printable(user) + "'")
-                    + "; choose the user with --user, tokenUser or the SASL extension 'user'");
+                    + "; choose the user with --user, tokenUser or the SASL extension 'user'" + token.ignoredEmailNote);
         }
         return new AuthenticationResult(takesFirst ? login.users().get(0) : user, "", Optional.of(login));
     }
 
     private Verified verify(Trust current, String authorization, long now) throws TokenRejection {
         ParsedToken token = ParsedToken.parse(authorization);
-        String url = Optional.ofNullable(token.claims().getIssuer()).orElse("");
+        String url = issuerUrlOf(token);
         TrustedIssuer issuer = current.issuers.get(url);
         if (issuer == null) {
             throw unknownIssuer(current, url);
@@ -172,6 +173,7 @@ public final class TokenVerifier implements AutoCloseable {
             Date notBefore = token.claims().getNotBeforeTime();
             return new Verified(
                     issuer.logIn(token.claims()),
+                    issuer.ignoredEmailNote(token.claims()),
                     notBefore == null ? 0 : notBefore.toInstant().toEpochMilli(),
                     issuer.keys,
                     snapshot);
@@ -191,6 +193,10 @@ public final class TokenVerifier implements AutoCloseable {
                 "this broker lacks its signing key, and "
                         + (problem.isEmpty() ? "is fetching the keys of " + url : problem),
                 fetch);
+    }
+
+    private static String issuerUrlOf(ParsedToken token) {
+        return Optional.ofNullable(token.claims().getIssuer()).orElse("");
     }
 
     /** Names only the issuers that the client almost knows already, because a wrong suffix is a common mistake. */
@@ -241,9 +247,12 @@ public final class TokenVerifier implements AutoCloseable {
     }
 
     /** Returns the unverified values that login rules can match, as CLAIM=VALUE; none if the token is malformed. */
-    public static List<String> claimsOf(String authorization) {
+    public List<String> claimsOf(String authorization) {
         try {
-            return TokenClaims.matchable(ParsedToken.parse(authorization).claims()).stream()
+            ParsedToken token = ParsedToken.parse(authorization);
+            TrustedIssuer issuer = trust.issuers.get(issuerUrlOf(token));
+            TokenIssuer settings = issuer == null ? TokenIssuer.getDefaultInstance() : issuer.settings;
+            return TokenClaims.matchable(token.claims(), settings).stream()
                     .map(claim -> TokenClaims.printable(claim.name() + '=' + claim.value()))
                     .sorted()
                     .toList();

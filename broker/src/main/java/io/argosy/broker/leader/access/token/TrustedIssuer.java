@@ -10,7 +10,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /** An issuer of the cluster, with its keys and its login rules. Immutable. */
@@ -19,6 +18,7 @@ final class TrustedIssuer {
     final TokenIssuer settings;
     final IssuerKeys keys;
     private final Map<Claim, List<User>> usersByRule = new HashMap<>();
+    private final boolean hasEmailRules;
 
     TrustedIssuer(TokenIssuer settings, IssuerKeys keys, List<User> users) {
         this.settings = settings;
@@ -30,6 +30,8 @@ final class TrustedIssuer {
                             .computeIfAbsent(new Claim(rule.getClaim(), rule.getValue()), first -> new ArrayList<>())
                             .add(user));
         }
+        hasEmailRules =
+                usersByRule.keySet().stream().anyMatch(rule -> rule.name().equals("email"));
     }
 
     /** Checks the claims of a token with a valid signature, except for their validity period. */
@@ -46,24 +48,58 @@ final class TrustedIssuer {
         if (claims.getSubject() == null || claims.getSubject().isBlank()) {
             throw new TokenRejection("it has no subject (claim sub)");
         }
-        String person = TokenClaims.person(claims);
+        String person = TokenClaims.person(claims, settings);
         String subject = TokenClaims.printable(claims.getSubject());
-        // A rule for the subject hides all others even if its user is disabled, so that it can block one person.
-        List<User> matching = Objects.requireNonNullElseGet(
-                usersByRule.get(new Claim("sub", claims.getSubject())),
-                () -> TokenClaims.matchable(claims).stream()
-                        .flatMap(claim -> usersByRule.getOrDefault(claim, List.of()).stream())
-                        .toList());
+        List<User> matching = usersOfSubject(claims);
+        List<String> blocking = names(matching.stream().filter(User::getDisabled));
+        if (!blocking.isEmpty()) {
+            throw new TokenRejection(disabledText(blocking) + ", and its login rule sub=" + subject
+                    + " blocks that subject for all users; an operator can remove the rule or enable the user");
+        }
+        // A rule for the subject hides all other rules.
+        if (matching.isEmpty()) {
+            matching = TokenClaims.matchable(claims, settings).stream()
+                    .flatMap(claim -> usersByRule.getOrDefault(claim, List.of()).stream())
+                    .toList();
+        }
         if (matching.isEmpty()) {
             throw new TokenRejection("no login rule matches " + person + " (sub=" + subject
-                    + "); an operator adds one with 'argosy user alter USER --login CLAIM=VALUE'");
+                    + "); an operator adds one with 'argosy user alter USER --login CLAIM=VALUE'"
+                    + ignoredEmailNote(claims));
         }
         List<String> active = names(matching.stream().filter(user -> !user.getDisabled()));
         if (active.isEmpty()) {
-            throw new TokenRejection("user '" + String.join("', '", names(matching.stream())) + "' is disabled");
+            throw new TokenRejection(disabledText(names(matching.stream())) + ignoredEmailNote(claims));
         }
         return new TokenLogin(
                 person, subject, claims.getExpirationTime().toInstant().toEpochMilli(), active);
+    }
+
+    private List<User> usersOfSubject(JWTClaimsSet claims) {
+        return usersByRule.getOrDefault(new Claim("sub", claims.getSubject()), List.of());
+    }
+
+    /**
+     * Returns the sentences that end a rejection if the token's address could not match a rule because it is unverified,
+     * or else an empty string. They do not reveal whether a rule for that address exists.
+     */
+    String ignoredEmailNote(JWTClaimsSet claims) {
+        if (!hasEmailRules
+                || claims.getClaim("email") == null
+                || TokenClaims.isEmailTrusted(claims, settings)
+                || !usersOfSubject(claims).isEmpty()) {
+            return "";
+        }
+        if (TokenClaims.deniesEmailVerification(claims)) {
+            return ". Its claim email was ignored, because email_verified is false; verify the address at the provider";
+        }
+        return ". Its claim email was ignored, because email_verified or xms_edov does not confirm it. If nobody can"
+                + " choose their own address at this provider, an operator can run 'argosy cluster oidc alter "
+                + settings.getUrl() + " --assume-email-verified true'";
+    }
+
+    private static String disabledText(List<String> users) {
+        return "user '" + String.join("', '", users) + "' is disabled";
     }
 
     private static List<String> names(Stream<User> users) {

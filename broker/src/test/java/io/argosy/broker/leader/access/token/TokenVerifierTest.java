@@ -37,12 +37,14 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Most cases come from bug reports against the OIDC support of Kafka, Strimzi, Pulsar, RabbitMQ and OpenSearch. */
 @SuppressWarnings("JavaUtilDate") // Nimbus takes dates.
@@ -180,8 +182,10 @@ final class TokenVerifierTest {
     @Test
     void callerChoosesAmongMatchingUsersUnlessARuleNamesItsSubject() {
         settings.addUsers(user("ops", "groups", "a")).addUsers(user("dev", "groups", "b"));
-        String token = provider.sign(
-                provider.claims("id-1").claim("groups", List.of("a", "b")).claim("email", "anna@example.com\n"));
+        String token = provider.sign(provider.claims("id-1")
+                .claim("groups", List.of("a", "b"))
+                .claim("email", "anna@example.com\n")
+                .claim("email_verified", true));
 
         assertThat(outcome(token)).contains("anna@example.com? can log in as dev or ops");
         assertThat(identify(token, "ops").user()).isEqualTo("ops");
@@ -192,6 +196,83 @@ final class TokenVerifierTest {
         assertThat(outcome(token)).isEqualTo("anna");
         settings.getUsersBuilder(3).setDisabled(true);
         assertThat(identify(token, "ops").failureReason()).contains("user 'anna' is disabled");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "*", "shop"})
+    void disabledUserWithASubjectRuleBlocksThatSubjectForAllUsers(String chosenUser) {
+        settings.getUsersBuilder(0).addLoginRules(provider.rule("sub", "colleague"));
+        settings.addUsers(user("blocked", "sub", "shop-service").setDisabled(true));
+
+        assertThat(identify(provider.token("shop-service"), chosenUser).failureReason())
+                .contains("user 'blocked' is disabled", "sub=shop-service");
+        assertThat(identify(provider.token("colleague"), chosenUser).user()).isEqualTo("shop");
+    }
+
+    @Test
+    void disabledUserWithAnotherRuleBlocksNobody() {
+        settings.addUsers(user("retired", "groups", "a").setDisabled(true)).addUsers(user("dev", "groups", "a"));
+
+        assertThat(outcome(provider.claims("id-1").claim("groups", "a"))).isEqualTo("dev");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "     ,      , false",
+        "     , false, false",
+        "     , true , true",
+        "     , 1    , true",
+        "true ,      , true",
+        "true , false, false",
+        "false,      , false",
+        "false, true , false",
+        "maybe,      , false"
+    })
+    void emailMatchesARuleAndNamesThePersonOnlyIfItIsVerified(
+            @Nullable String emailVerified, @Nullable String domainVerified, boolean isTrusted) {
+        settings.addUsers(user("ops", "email", "chief@example.com")).addUsers(user("dev", "groups", "a"));
+        String token = provider.sign(provider.claims("id-1")
+                .claim("groups", "a")
+                .claim("email", "chief@example.com")
+                .claim("email_verified", emailVerified)
+                .claim("xms_edov", domainVerified));
+
+        var login = identify(token, "dev").token().orElseThrow();
+
+        assertThat(login.users().contains("ops")).isEqualTo(isTrusted);
+        assertThat(login.person()).isEqualTo(isTrusted ? "chief@example.com" : "id-1");
+        assertThat(verifier.claimsOf("Bearer " + token).contains("email=chief@example.com"))
+                .isEqualTo(isTrusted);
+    }
+
+    @Test
+    void issuerSettingTrustsAnEmailUnlessEmailVerifiedIsFalse() {
+        settings.addUsers(user("ops", "email", "chief@example.com"));
+        settings.getTokenIssuersBuilder(0).setAssumeEmailVerified(true);
+        var claims = provider.claims("id-1").claim("email", "chief@example.com");
+        String token = provider.sign(claims);
+
+        assertThat(identify(token, "ops").token().orElseThrow().person()).isEqualTo("chief@example.com");
+        assertThat(verifier.claimsOf("Bearer " + token)).contains("email=chief@example.com");
+        assertThat(outcome(claims.claim("xms_edov", false))).isEqualTo("ops");
+        assertThat(outcome(claims.claim("email_verified", false)))
+                .contains("email_verified is false")
+                .doesNotContain("--assume-email-verified");
+    }
+
+    @Test
+    void everyRejectionThatAnIgnoredEmailCanCauseNamesTheSetting() {
+        String remedy = "oidc alter " + provider.url() + " --assume-email-verified true";
+        String token = provider.sign(
+                provider.claims("id-1").claim("email", "chief@example.com").claim("groups", "a"));
+        assertThat(outcome(token)).as("without a rule for an address").doesNotContain(remedy);
+
+        settings.addUsers(user("ops", "email", "chief@example.com"));
+        assertThat(outcome(token)).contains("no login rule matches", remedy);
+        settings.addUsers(user("dev", "groups", "a"));
+        assertThat(identify(token, "ops").failureReason()).contains("but not as 'ops'", remedy);
+        settings.getUsersBuilder(2).setDisabled(true);
+        assertThat(outcome(token)).contains("user 'dev' is disabled", remedy);
     }
 
     @Test
