@@ -15,6 +15,7 @@ import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ComponentLifecycle;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -37,10 +38,16 @@ final class GoldenBackup {
     private static final RaftConfig.StorageConfig STORAGE = GoldenWriter.storage(FlushMode.FSYNC);
 
     private final Path directory;
+    private final String brokerGroup;
     private final BackupConfig config;
 
     GoldenBackup(Path directory) {
+        this(directory, BrokerConfigKeys.GROUP_DEFAULT);
+    }
+
+    GoldenBackup(Path directory, String brokerGroup) {
         this.directory = directory;
+        this.brokerGroup = brokerGroup;
         this.config = new BackupConfig(
                 Optional.of("file:" + directory.resolve("backup").toAbsolutePath()),
                 Optional.of(directory.resolve("backup.key")),
@@ -50,10 +57,16 @@ final class GoldenBackup {
                 BackupConfig.S3.DEFAULT);
     }
 
-    /** Starts a copy of the golden replicas, and backs it up. */
-    void writeBackup(Path copy) throws Exception {
+    /** Creates the empty backup store and its key, and returns the settings with which a broker writes to it. */
+    BackupConfig createStore() throws IOException {
         Files.createDirectories(directory.resolve("backup"));
         Files.writeString(config.keyFile().orElseThrow(), ArchiveKeys.generate(new SecureRandom()));
+        return config;
+    }
+
+    /** Starts a copy of the golden replicas, and backs it up. */
+    void writeBackup(Path copy) throws Exception {
+        createStore();
         try (LocalCluster cluster = LocalCluster.reopen(
                         copy, 3, STORAGE, GoldenWriter.disk(), Instant.ofEpochMilli(GoldenWriter.now()));
                 ComponentLifecycle running = new ComponentLifecycle()) {
@@ -104,6 +117,7 @@ final class GoldenBackup {
                         LocalCluster.dataDir(restored, 1),
                         directory.resolve("cluster.secret"),
                         List.of())
+                .withGroup(brokerGroup)
                 .withRaft(new BrokerConfig.Raft(
                         RaftConfig.ElectionTiming.withLongTestTimeouts(1),
                         RaftConfig.ReplicationLimits.DEFAULT,

@@ -37,7 +37,6 @@ import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,15 +46,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipFile;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,7 +80,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
         LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2027-01-01T02:00:00Z"),
         LEVEL_21_RELEASE("level-21/release-with-backup", FlushMode.FSYNC, "2027-01-02T06:00:00Z"),
-        LEVEL_22("level-22/with-backup", FlushMode.FSYNC, "2027-01-02T23:00:00Z");
+        LEVEL_22("level-22/with-backup"),
+        LEVEL_23("level-23/with-backup");
 
         private final String name;
         private final FlushMode flush;
@@ -94,6 +91,13 @@ final class GoldenDataDirectoriesTest {
          * {@link GoldenApplications}, between an hour and a day after the last entry.
          */
         private final Instant reopenedAt;
+
+        GoldenVersion(String name) {
+            this(
+                    name,
+                    FlushMode.FSYNC,
+                    new GoldenFile(name).writtenAt().plus(Duration.ofHours(3)).toString());
+        }
 
         GoldenVersion(String name, FlushMode flush) {
             this(name, flush, "2026-12-27T09:15:00Z");
@@ -111,7 +115,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     /** The ordinary run starts clusters on the data of this version, and only reads that of the others. */
-    private static final GoldenVersion LAST_RELEASE = GoldenVersion.LEVEL_21_RELEASE;
+    private static final GoldenVersion LAST_RELEASE = GoldenVersion.LEVEL_22;
 
     private static final Pattern DERIVED_PROGRESS = Pattern.compile("^(progress .*) base \\d+ above \\d+(.*) lag \\d+");
 
@@ -286,6 +290,9 @@ final class GoldenDataDirectoriesTest {
                 GoldenLevel22Features.assertStoredIn(replica);
                 GoldenLevel22Features.assertHasClusterSettings(replica.replicated());
             }
+            if (written.isAtLeast(GoldenVersion.LEVEL_23)) {
+                GoldenLevel23Features.assertStoredIn(replica);
+            }
         }
         if (servedVersions().contains(written)) {
             try (LocalCluster cluster = reopen(written, restored, 1)) {
@@ -447,6 +454,14 @@ final class GoldenDataDirectoriesTest {
         try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_22, 2)) {
             replica.dumpState();
             GoldenLevel22Features.assertHasClusterSettings(replica.replicated());
+        }
+    }
+
+    @Test
+    void featureLevel23DataKeepsItsAdditions() throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_23, 2)) {
+            replica.dumpState();
+            GoldenLevel23Features.assertStoredIn(replica);
         }
     }
 
@@ -722,14 +737,6 @@ final class GoldenDataDirectoriesTest {
     }
 
     private void unzip(GoldenVersion written, Predicate<String> fileNames) throws Exception {
-        URL resource = Objects.requireNonNull(getClass().getResource("/golden/" + written.name + ".zip"));
-        try (ZipFile zip = new ZipFile(Path.of(resource.toURI()).toFile())) {
-            for (ZipEntry entry :
-                    zip.stream().filter(each -> fileNames.test(each.getName())).toList()) {
-                Path file = directory.resolve(entry.getName());
-                Files.createDirectories(file.resolveSibling(""));
-                Files.copy(zip.getInputStream(entry), file, StandardCopyOption.REPLACE_EXISTING);
-            }
-        }
+        new GoldenFile(written.name).unzip(directory, fileNames);
     }
 }

@@ -191,6 +191,7 @@ final class GoldenFeatures {
                         .setDisabled(true)
                         .addLoginRules(GoldenLevel22Features.LOGIN_RULE))
                 .addTokenIssuers(GoldenLevel22Features.ISSUER)
+                .addTokenIssuers(GoldenLevel23Features.ISSUER)
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:bills"))
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:pay*"))
                 .addGrants(grant("*", GrantedAction.GRANTED_ACTION_DESCRIBE, "cluster"))

@@ -146,7 +146,7 @@ record GoldenLevel22Features(GoldenWriter writer, LocalCluster cluster) {
     static void assertHasClusterSettings(ReplicatedState state) throws IOException {
         var settings = ClusterSettings.parseFrom(
                 state.settings().current().orElseThrow().content());
-        assertThat(settings.getTokenIssuersList()).containsExactly(ISSUER);
+        assertThat(settings.getTokenIssuersList()).startsWith(ISSUER);
         assertThat(settings.getUsersList()).flatMap(User::getLoginRulesList).containsExactly(LOGIN_RULE);
         assertThat(new ClusterDelayLevels(state.settings()).get().seconds()).containsExactly(2L, 180L, 14_400L);
     }

@@ -113,11 +113,7 @@ final class GoldenWriter {
         String contents = args.length > 2 ? args[2] : "none";
         boolean withBackup = contents.equals("backup");
         Awaitility.setDefaultTimeout(TIMEOUT);
-        // The threads of a cluster would keep a failed run alive.
-        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
-            failure.printStackTrace();
-            Runtime.getRuntime().halt(1);
-        });
+        haltOnFailure();
         if (Files.isDirectory(target)) {
             write(target, flush, withBackup || contents.equals("features"), withBackup);
             return;
@@ -139,6 +135,14 @@ final class GoldenWriter {
         writeZip(directory, flush, withBackup, target);
         System.out.println("wrote " + target + ", " + Files.size(target) + " bytes, from " + directory);
         System.exit(0);
+    }
+
+    /** The threads of a cluster would keep a failed run alive. */
+    static void haltOnFailure() {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        });
     }
 
     // ---- the group ----
@@ -443,7 +447,7 @@ final class GoldenWriter {
 
     // ---- its files and what they say ----
 
-    private static Path copyToTempDirectory(Path directory) throws IOException {
+    static Path copyToTempDirectory(Path directory) throws IOException {
         Path copy = Files.createTempDirectory("golden-copy");
         for (Path file : filesOf(directory)) {
             Path to = copy.resolve(directory.relativize(file).toString());
@@ -475,10 +479,18 @@ final class GoldenWriter {
                 expected.put("rows-restored", replica.dumpStoreRows());
             }
         }
+        pack(directory, filesOf(directory), expected, target);
+    }
+
+    /** @param expected the lines of each file of the directory {@code expected}, by its name without an extension */
+    static void pack(Path directory, List<Path> files, Map<String, List<String>> expected, Path target)
+            throws IOException {
         try (OutputStream out = Files.newOutputStream(target);
                 ZipOutputStream zip = new ZipOutputStream(out)) {
             zip.setLevel(9);
-            for (Path file : filesOf(directory)) {
+            zip.putNextEntry(new ZipEntry(GoldenFile.WRITTEN_AT));
+            zip.write(Instant.ofEpochMilli(now()).toString().getBytes(UTF_8));
+            for (Path file : files) {
                 zip.putNextEntry(new ZipEntry(directory.relativize(file).toString()));
                 Files.copy(file, zip);
             }
@@ -502,7 +514,7 @@ final class GoldenWriter {
     }
 
     /** Returns the files of the replicas and the backup, without RocksDB's library, locks and logs. */
-    private static List<Path> filesOf(Path directory) throws IOException {
+    static List<Path> filesOf(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile)
                     .filter(file -> directory
