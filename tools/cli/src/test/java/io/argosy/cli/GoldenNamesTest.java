@@ -7,14 +7,22 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.argosy.cli.connection.CliEnvironment;
+import io.argosy.cli.connection.ProfileStore;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
+import io.argosy.wire.testing.FakeIdentityProvider;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,11 +31,15 @@ import picocli.CommandLine;
 
 /**
  * Scripts depend on the names of commands, options and JSON fields, so names may be added but not removed. They are
- * recorded in {@code commands.txt} and {@code fields.txt}; {@code -Dargosy.golden=write} adds new ones.
+ * recorded in the files of {@code golden}; {@code -Dargosy.golden=write} adds new ones.
  */
 final class GoldenNamesTest {
 
     private static final Path GOLDEN_DIRECTORY = Path.of("src/test/resources/golden");
+    private static final Path RELEASED_DATA =
+            Path.of("../../broker/src/test/resources/golden/level-22/with-backup.zip");
+    private static final Path HEALTH_SOURCES = Path.of("../console/src/main/java/io/argosy/admin/health");
+    private static final Pattern DETAIL_NAME = Pattern.compile("\\.(?:put|putArray|withDetail)\\(\\s*\"(\\w+)\"");
     private static final boolean WRITES =
             System.getProperty("argosy.golden", "").equals("write");
     private static final ObjectReader JSON = new ObjectMapper().readerFor(JsonNode.class);
@@ -59,9 +71,23 @@ final class GoldenNamesTest {
         sendAndReceive(fields);
         usePartitions(fields);
         runFileCommands(fields);
+        dumpReleasedLogs(fields);
         runAdminCommands(fields);
 
         assertNoNameIsRemoved("fields.txt", fields);
+    }
+
+    /** Most details of health issues appear only in rare states, so their names are taken from the source code. */
+    @Test
+    void noDetailOfAHealthIssueIsRemoved() throws IOException {
+        Set<String> names = new TreeSet<>();
+        try (Stream<Path> files = Files.list(HEALTH_SOURCES)) {
+            for (Path file : files.toList()) {
+                DETAIL_NAME.matcher(Files.readString(file)).results().forEach(match -> names.add(match.group(1)));
+            }
+        }
+
+        assertNoNameIsRemoved("health-details.txt", names);
     }
 
     private static void assertNoNameIsRemoved(String file, Set<String> names) throws IOException {
@@ -199,8 +225,80 @@ final class GoldenNamesTest {
                     "group list")) {
                 addOutputFields(Run.asOperator(cluster, line + " -o jsonl"), fields);
             }
+            explainTracedMessage(cluster, fields);
+            useMachines(cluster, fields);
+            logIn(cluster, fields);
         }
         addOutputFields(Run.of("log dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
+    }
+
+    private static void addFieldsOfSuccess(Run run, Set<String> fields) throws IOException {
+        addOutputFields(run.assertSucceeded(), fields);
+    }
+
+    private static void explainTracedMessage(DevCluster cluster, Set<String> fields) throws IOException {
+        String id = Run.asOperator(cluster, "produce t -m traced -o json").text("messageId");
+        String trace = String.join("\1", "Pub", "1", "region", "shop", "t", id);
+        Run.asOperator(cluster, "produce t --key", id, "-m", trace).assertSucceeded();
+        addFieldsOfSuccess(Run.asOperator(cluster, "message explain -o jsonl", id), fields);
+    }
+
+    private void useMachines(DevCluster cluster, Set<String> fields) throws IOException {
+        JsonNode status = Run.asOperator(cluster, "cluster status -o json").json();
+        String machine = status.at("/machines/0/name").asText();
+        addFieldsOfSuccess(Run.asOperator(cluster, "raft drain --undo -o jsonl --machine", machine), fields);
+        Path brokers = Files.write(
+                directory.resolve("brokers.yaml"),
+                List.of(
+                        "hosts: ['127.0.0.1:" + cluster.ports().replicas().get(0) + "']",
+                        "dataDir: " + directory.resolve("unused"),
+                        "secretFile: " + cluster.secretFile()));
+        String plan = "cluster plan --add 127.0.0.2 --retire 127.0.0.1 -o jsonl --config";
+        addFieldsOfSuccess(Run.asOperator(cluster, plan, brokers.toString()), fields);
+    }
+
+    private void logIn(DevCluster cluster, Set<String> fields) throws IOException {
+        var person = new CliEnvironment(Map.of(), ProfileStore.of(Map.of(), directory.toString()));
+        try (var provider = new FakeIdentityProvider()) {
+            Path token = Files.writeString(directory.resolve("token"), provider.token("id-of-anna"));
+            for (String line : List.of(
+                    "cluster oidc add " + provider.url() + " --audience argosy",
+                    "user create anna --login sub=id-of-anna",
+                    "cluster oidc list",
+                    "cluster oidc test " + token)) {
+                addFieldsOfSuccess(Run.asOperator(cluster, line + " -o jsonl"), fields);
+            }
+            for (String line : List.of(
+                    "profile create p -e " + cluster.endpoints() + " --oidc-client cli --oidc-issuer " + provider.url(),
+                    "profile use p",
+                    "profile list",
+                    "login",
+                    "login --print-token",
+                    "logout")) {
+                addFieldsOfSuccess(Run.in(person, line + " -o jsonl"), fields);
+            }
+            addFieldsOfSuccess(Run.asOperator(cluster, "cluster oidc remove --yes -o jsonl", provider.url()), fields);
+        }
+    }
+
+    /** The golden data of the last release has nearly every kind of log entry, and a truncation. */
+    private void dumpReleasedLogs(Set<String> fields) throws IOException {
+        try (FileSystem zip = FileSystems.newFileSystem(RELEASED_DATA)) {
+            for (String replica : List.of("broker-1", "broker-2", "broker-3")) {
+                try (var segments = Files.newDirectoryStream(zip.getPath(replica), "*.log")) {
+                    for (Path segment : segments) {
+                        Path copy = Files.createDirectories(directory.resolve(replica))
+                                .resolve(String.valueOf(segment.getFileName()));
+                        Files.copy(segment, copy);
+                    }
+                }
+                addOutputFields(
+                        Run.of(
+                                "log dump --messages -o jsonl",
+                                directory.resolve(replica).toString()),
+                        fields);
+            }
+        }
     }
 
     /** Some fields appear only for a topic with a partition map, or for a record in Confluent's framing. */
