@@ -53,7 +53,7 @@ final class ClientRecognitionArchitectureTest {
     @Test
     void manualListsEachBehaviorWithItsClientsAndAnExistingTest() throws IOException {
         List<MatchResult> rows = Pattern.compile("(?m)^\\| `(\\S+)` \\| ([^|]+) \\|.*`(\\w+)#(\\w+)` \\|$")
-                .matcher(Files.readString(Path.of("../docs/reference/client-behaviors.md")))
+                .matcher(Files.readString(Path.of("../docs/internals/client-behaviors.md")))
                 .results()
                 .toList();
         assertThat(rows)

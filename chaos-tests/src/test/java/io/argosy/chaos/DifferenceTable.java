@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The manual's table of differences from another broker. Equal rows appear once. */
 record DifferenceTable(String markdown) {
@@ -34,6 +35,11 @@ record DifferenceTable(String markdown) {
                     .formatted(cells.get(0), cells.get(1), difference.knownBug() ? faultMark : "", cells.get(2)));
         }
         return new DifferenceTable("| " + header + " | Argosy |\n|---|---|---|\n" + String.join("", rows));
+    }
+
+    /** Returns the header and the first rows. */
+    DifferenceTable firstRows(int count) {
+        return new DifferenceTable(markdown.lines().limit(2L + count).collect(Collectors.joining("\n", "", "\n")));
     }
 
     void assertShownIn(String name) throws IOException {

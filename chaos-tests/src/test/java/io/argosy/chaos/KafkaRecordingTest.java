@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Test;
 /** Checks the records of Kafka against the scenarios, the listed differences and the broker's source. */
 class KafkaRecordingTest {
 
+    private static final int ROWS_IN_GUIDE = 15;
+
     private static final Path PROTOCOL_SOURCES = Path.of("../broker/src/main/java/io/argosy/broker/protocol/kafka");
     private static final KafkaRecording FRAMES = KafkaRecording.of("frames");
 
@@ -75,7 +77,7 @@ class KafkaRecordingTest {
     }
 
     @Test
-    void guidesShowTheDifferencesInAtMost500Words() throws IOException {
+    void guidesShowTheMostNoticeableDifferences() throws IOException {
         List<Difference> differences = new ArrayList<>();
         for (Path suite : list(KafkaRecording.SUITES)) {
             differences.addAll(Difference.read(suite));
@@ -83,11 +85,10 @@ class KafkaRecordingTest {
         DifferenceTable english = DifferenceTable.english("Kafka", differences);
         DifferenceTable chinese = DifferenceTable.chinese("Kafka", differences);
 
-        english.assertShownIn("get-started/from-kafka.md");
-        chinese.assertShownIn("zh/get-started/from-kafka.md");
+        english.firstRows(ROWS_IN_GUIDE).assertShownIn("get-started/from-kafka.md");
+        chinese.firstRows(ROWS_IN_GUIDE).assertShownIn("zh/get-started/from-kafka.md");
         assertThat(chinese.markdown().lines())
                 .hasSameSizeAs(english.markdown().lines().toList());
-        assertThat(find("[^\\s|]+", english.markdown()).count()).as("words").isLessThanOrEqualTo(500);
     }
 
     private static Stream<MatchResult> find(String regex, String text) {

@@ -72,10 +72,13 @@ final class PublishedTables {
                         .computeIfAbsent(tables.describeMachine(), unused -> new ArrayList<>())
                         .add(Integer.toString(setups.size()));
             }
-            for (String metric : row.workload().summaryMetrics()) {
-                text.append(formatRow(append(
-                        tables.summaryCells(row.workload(), row.other(), metric),
-                        Integer.toString(setups.indexOf(setup) + 1))));
+            List<String> metrics = row.workload().summaryMetrics();
+            for (String metric : metrics) {
+                List<String> cells = new ArrayList<>(tables.summaryCells(row.workload(), row.other(), metric));
+                if (!metric.equals(metrics.get(0))) {
+                    cells.set(0, ""); // The line above names the workload.
+                }
+                text.append(formatRow(append(cells, Integer.toString(setups.indexOf(setup) + 1))));
             }
         }
         text.append('\n');

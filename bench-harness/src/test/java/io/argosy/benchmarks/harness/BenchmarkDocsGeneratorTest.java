@@ -184,6 +184,12 @@ class BenchmarkDocsGeneratorTest {
     }
 
     @Test
+    void noPageNamesACommit() throws IOException {
+        BenchmarkDocsGenerator.generate(ROOT)
+                .forEach((page, text) -> assertThat(text).as("%s", page).doesNotContainPattern("`[0-9a-f]{8,}`"));
+    }
+
+    @Test
     void readmeComparesWithKafkaWithFsyncAndNotWithDledger() throws IOException {
         assertThat(Files.readString(ROOT.resolve("README.md")))
                 .contains("| Kafka with fsync and TLS |")

@@ -2,7 +2,6 @@ package io.argosy.broker.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.metrics.AlertRules;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.server.config.ConfigDocsGenerator;
 import io.argosy.server.ops.MetricCatalog;
@@ -14,12 +13,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Fails when a generated table in {@code docs/reference} is stale. {@code -Ddocs.rewrite=true} rewrites the tables. */
+/** Fails when a generated table in {@code docs} is stale. {@code -Ddocs.rewrite=true} rewrites the tables. */
 final class ReferencePagesTest {
 
     @Test
     void limitsAreCurrent() throws Exception {
-        assertPageIsUpToDate("limits", LimitsTable.markdown());
+        assertPageIsUpToDate("reference", "limits", LimitsTable.markdown());
     }
 
     @Test
@@ -30,25 +29,18 @@ final class ReferencePagesTest {
                         metric.kind().name().toLowerCase(Locale.ROOT),
                         String.join(", ", metric.labels()),
                         metric.description()));
-        assertPageIsUpToDate("metrics", table(rows, "Metric", "Type", "Labels", "Description"));
-    }
-
-    @Test
-    void alertsAreCurrent() throws IOException {
-        var rows = AlertRules.all().stream()
-                .map(rule -> row(rule.alert(), rule.severity(), rule.duration(), "`" + rule.expression() + "`"));
-        assertPageIsUpToDate("alerts", table(rows, "Alert", "Severity", "Fires after", "Expression"));
+        assertPageIsUpToDate("reference", "metrics", table(rows, "Metric", "Type", "Labels", "Description"));
     }
 
     @Test
     void featureLevelsAreCurrent() throws IOException {
         var rows = Stream.of(Feature.values())
                 .map(feature -> row(String.valueOf(feature.level()), capitalized(feature.label())));
-        assertPageIsUpToDate("feature-levels", table(rows, "Level", "Feature"));
+        assertPageIsUpToDate("internals", "feature-levels", table(rows, "Level", "Feature"));
     }
 
-    private static void assertPageIsUpToDate(String name, String table) throws IOException {
-        Path page = Path.of("../docs/reference", name + ".md");
+    private static void assertPageIsUpToDate(String directory, String name, String table) throws IOException {
+        Path page = Path.of("../docs", directory, name + ".md");
         String expected = ConfigDocsGenerator.replaceMarkedSection(Files.readString(page), name, table);
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(page, expected);

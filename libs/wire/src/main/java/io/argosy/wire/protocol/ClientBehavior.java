@@ -25,7 +25,7 @@ import static io.argosy.wire.protocol.KnownClient.RUST;
 import java.util.Locale;
 import java.util.Set;
 
-/** The client behaviors that servers adapt to. docs/reference/client-behaviors.md has the effect and the test of each row. */
+/** The client behaviors that servers adapt to. docs/internals/client-behaviors.md has the effect and the test of each row. */
 public enum ClientBehavior {
     // gRPC
     READS_ROUTE_FLAGS(ARGOSY),
