@@ -297,7 +297,7 @@ final class BrokerListenerWiring {
         QueueBoundsLookup queueBounds = (name, queueId) -> state.topics()
                 .topic(name)
                 .map(topic -> new QueueBoundsLookup.Bounds(
-                        state.queues().minOffset(topic.topicId(), queueId),
+                        state.queues().contiguousStart(topic.topicId(), queueId),
                         state.queues().maxOffset(topic.topicId(), queueId)))
                 .orElse(new QueueBoundsLookup.Bounds(0, 0));
         ToLongFunction<String> writtenBytes = name -> state.topics().topic(name).stream()

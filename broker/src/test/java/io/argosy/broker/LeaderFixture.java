@@ -59,6 +59,7 @@ import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.broker.state.topic.TraceSettings;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
@@ -203,7 +204,13 @@ public final class LeaderFixture {
         return new SpaceMonitor(
                 raft,
                 state,
-                new TopicBacklogs(state, expired, InstantSource.system(), () -> 0),
+                new TopicBacklogs(
+                        state,
+                        Optional.of(messageLog),
+                        expired,
+                        TraceSettings.DEFAULT,
+                        InstantSource.system(),
+                        () -> 0),
                 RetentionConfig.of(capacity),
                 clock);
     }

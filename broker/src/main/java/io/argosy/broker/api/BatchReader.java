@@ -96,7 +96,7 @@ public interface BatchReader {
      */
     record Result(Optional<BrokerError> error, long nextOffset, Bounds bounds, boolean fromDisk) {}
 
-    /** The oldest retained offset of a queue, and the offset that its next message will get. */
+    /** The first offset of a queue for readers by offset, and the offset that its next message will get. */
     record Bounds(long minOffset, long stableOffset, long maxOffset) {
 
         public Bounds(long minOffset, long maxOffset) {
@@ -106,7 +106,7 @@ public interface BatchReader {
         /** Reads the stable offset before the end, so that it does not exceed it. */
         public static Bounds of(QueueOffsetRanges queues, int topicId, int queueId) {
             return new Bounds(
-                    queues.minOffset(topicId, queueId),
+                    queues.contiguousStart(topicId, queueId),
                     queues.stableOffset(topicId, queueId),
                     queues.maxOffset(topicId, queueId));
         }

@@ -239,7 +239,7 @@ public final class LeaderWiring {
                 state, service.kafka(), proposer, leadership, dependencies.timers, clock, dependencies.randomLongs));
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,
-                state.consumerGroups(),
+                state,
                 () -> mayDelete() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
@@ -249,7 +249,13 @@ public final class LeaderWiring {
                 clock,
                 dependencies.nanoClock);
         var traces = dependencies.topicDefaults.traces();
-        backlogs = new TopicBacklogs(state, consumerGroupExpiry::isExpired, traces, clock, dependencies.nanoClock);
+        backlogs = new TopicBacklogs(
+                state,
+                Optional.of(dependencies.log),
+                consumerGroupExpiry::isExpired,
+                traces,
+                clock,
+                dependencies.nanoClock);
         purger = new DeletedResourcePurger(state, proposer, this::mayDelete, clock);
         deletionMonitor = new UnreadDeletionMonitor(
                 state.consumerGroups(), state.topics(), traces, state.queues()::trimCount, dependencies.nanoClock);
@@ -626,6 +632,10 @@ public final class LeaderWiring {
     /** Returns the reader of delayed and uncommitted transactional messages. It also works on a follower. */
     public PendingMessageReader pendingMessages() {
         return pendingMessages;
+    }
+
+    public ConsumerGroupExpiry consumerGroupExpiry() {
+        return consumerGroupExpiry;
     }
 
     public SpaceMonitor spaceMonitor() {

@@ -1,7 +1,13 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -19,11 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires consumer groups that have had no client and no offset change for a configured period. Retention may then
- * delete their unread messages when the log is full.
+ * Expires consumer groups that have had no client and no offset change for a configured period. A full storage may then delete their
+ * unread messages, except in the topics that {@linkplain TopicView#keepsAbsentConsumerGroups keep them}. Operators are warned first.
  *
- * <p>An expired consumer group is also deleted if a returning consumer could not notice the difference. This requires
- * that no operator has configured it, that no open transaction has staged an offset for it, and that retention has already deleted all messages that it received.
+ * <p>An expired consumer group is also deleted if neither a returning consumer nor an operator could notice the difference.
  *
  * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
  * thread may call {@link #check}.
@@ -32,6 +37,12 @@ public final class ConsumerGroupExpiry {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupExpiry.class);
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The part of the expiry period after which operators are warned. The alert has the same threshold. */
+    private static final double WARNING_RATIO = 0.75;
+
+    /** A new leader may be the first to warn, so it leaves operators this much time, or the rest of a shorter period. */
+    private static final Duration WARNING_TIME_MIN = Duration.ofHours(1);
 
     /**
      * A consumer group's last observed activity.
@@ -43,6 +54,7 @@ public final class ConsumerGroupExpiry {
 
     private final Duration expiry;
     private final ConsumerGroupTable groups;
+    private final TopicTable topics;
     private final BooleanSupplier expiryEnabled;
     private final Function<String, List<String>> clientsOfGroup;
     private final Consumer<String> groupDeleter;
@@ -50,6 +62,8 @@ public final class ConsumerGroupExpiry {
     private final LongSupplier nanoClock;
     private final Map<String, LastActivity> lastActivity = new HashMap<>();
     private final Set<String> expiredGroups = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> warnedSinceNanos = new HashMap<>();
+    private volatile Map<String, Double> absenceRatios = Map.of();
     private long lastCheckNanos;
     private long lastDisabledNanos;
 
@@ -61,14 +75,15 @@ public final class ConsumerGroupExpiry {
      */
     public ConsumerGroupExpiry(
             Duration expiry,
-            ConsumerGroupTable groups,
+            ReplicatedState state,
             BooleanSupplier expiryEnabled,
             Function<String, List<String>> clientsOfGroup,
             Consumer<String> groupDeleter,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.expiry = expiry;
-        this.groups = groups;
+        this.groups = state.consumerGroups();
+        this.topics = state.topics();
         this.expiryEnabled = expiryEnabled;
         this.clientsOfGroup = clientsOfGroup;
         this.groupDeleter = groupDeleter;
@@ -83,12 +98,22 @@ public final class ConsumerGroupExpiry {
         return expiredGroups.contains(group);
     }
 
+    /**
+     * Returns the consumer groups whose unread messages will soon lose their protection, each with its time of inactivity divided by the
+     * expiry period. Only the leader knows them. Thread-safe.
+     */
+    public Map<String, Double> absenceRatios() {
+        return absenceRatios;
+    }
+
     /** Expires inactive consumer groups, scanning at most once a minute. */
     public void check() {
         long now = nanoClock.getAsLong();
         if (!expiryEnabled.getAsBoolean()) {
             lastDisabledNanos = now;
             expiredGroups.clear();
+            warnedSinceNanos.clear();
+            absenceRatios = Map.of();
         }
         if (expiry.isZero() || now - lastCheckNanos < CHECK_INTERVAL_NANOS) {
             return;
@@ -105,6 +130,7 @@ public final class ConsumerGroupExpiry {
                 .toList();
         lastActivity.keySet().retainAll(names);
         expiredGroups.retainAll(names);
+        Map<String, Double> ratios = new HashMap<>();
         for (String group : names) {
             long changes = groups.progressChangeCount(group);
             LastActivity last = lastActivity.get(group);
@@ -113,22 +139,66 @@ public final class ConsumerGroupExpiry {
                     || !clientsOfGroup.apply(group).isEmpty()) {
                 lastActivity.put(group, new LastActivity(changes, now));
                 expiredGroups.remove(group);
-            } else if (knowsClients && now - last.atNanos >= expiry.toNanos()) {
-                expire(group);
+            } else if (knowsClients) {
+                double ratio = (double) (now - last.atNanos) / expiry.toNanos();
+                if (ratio > WARNING_RATIO && !isExpired(group) && awaitsOperator(group, ratio, now)) {
+                    ratios.put(group, ratio);
+                } else if (ratio >= 1) {
+                    expire(group);
+                }
             }
         }
+        warnedSinceNanos.keySet().retainAll(ratios.keySet());
+        absenceRatios = Map.copyOf(ratios);
+    }
+
+    /** Returns whether the warning about the consumer group begins or continues. */
+    private boolean awaitsOperator(String group, double ratio, long nowNanos) {
+        if (!hasUnreadMessagesAtRisk(group)) {
+            return false;
+        }
+        if (warnedSinceNanos.putIfAbsent(group, nowNanos) == null) {
+            log.warn(
+                    "a consumer group has no consumers and expires soon, after which a full storage can delete its unread"
+                            + " messages; start its consumers, or give its topics --when-full refuse group={}",
+                    group);
+        }
+        long warnedNanos = nowNanos - warnedSinceNanos.getOrDefault(group, nowNanos);
+        return ratio < 1 || warnedNanos < Math.min(WARNING_TIME_MIN.toNanos(), (1 - WARNING_RATIO) * expiry.toNanos());
+    }
+
+    private boolean hasUnreadMessagesAtRisk(String group) {
+        return queuesOf(group).stream()
+                .filter(queue -> queue.lag() > 0)
+                .flatMap(queue -> topics.topic(queue.topicId()).stream())
+                .anyMatch(topic -> !topic.keepsAbsentConsumerGroups() && !topic.keepsAllWhenFull());
+    }
+
+    private List<QueueView> queuesOf(String group) {
+        return groups.group(group).map(GroupView::queues).orElse(List.of());
+    }
+
+    /** Returns whether the consumer group has settings, a position that matters, or losses that operators must see. */
+    private boolean mustBeKept(String group) {
+        boolean readsRefuseTopic = groups.topicIdsOf(group).stream()
+                .flatMap(topicId -> topics.topicIncludingDeleted(topicId).stream())
+                .anyMatch(topic -> topic.whenFull() == FullLogPolicy.REFUSE);
+        return readsRefuseTopic
+                || groups.settings(group).differsFromDefaults(clock.millis())
+                || !groups.stagedQueues(group).isEmpty()
+                || groups.hasReadRetainedMessages(group)
+                || queuesOf(group).stream().anyMatch(queue -> queue.lag() > 0 || queue.deletedUnreadCount() > 0);
     }
 
     private void expire(String group) {
         if (expiredGroups.add(group)) {
             log.info(
-                    "a consumer group is inactive; full topics no longer retain messages for it group={} days={}",
+                    "a consumer group is inactive; only topics with --when-full refuse still protect its unread messages"
+                            + " group={} days={}",
                     group,
                     expiry.toDays());
         }
-        if (!groups.settings(group).differsFromDefaults(clock.millis())
-                && !groups.hasReadRetainedMessages(group)
-                && groups.stagedQueues(group).isEmpty()) {
+        if (!mustBeKept(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
             // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
             // just connected.

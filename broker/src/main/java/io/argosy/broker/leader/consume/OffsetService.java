@@ -196,14 +196,18 @@ record OffsetService(
     private long offsetOf(OffsetQuery query, int topicId, int queueId) {
         QueueMessageSource queues = shared.queueMessages();
         return switch (query.position()) {
-            case BEGINNING -> queues.minOffset(topicId, queueId);
+            case BEGINNING -> queues.contiguousStart(topicId, queueId);
             case END -> queues.stableOffset(topicId, queueId);
             case COMMITTED_END -> queues.committedEndOffset(topicId, queueId);
             case TIMESTAMP ->
                 Math.min(
                         queues.stableOffset(topicId, queueId),
-                        queues.offsetAt(
-                                topicId, queueId, query.timestampMillis().orElseThrow()));
+                        Math.max(
+                                queues.contiguousStart(topicId, queueId),
+                                queues.offsetAt(
+                                        topicId,
+                                        queueId,
+                                        query.timestampMillis().orElseThrow())));
         };
     }
 

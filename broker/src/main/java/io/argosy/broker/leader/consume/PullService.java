@@ -13,6 +13,7 @@ import io.argosy.broker.leader.group.ConsumerKind;
 import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.FilterScanner.ScanResult;
+import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -165,7 +166,7 @@ final class PullService implements PullByOffsetApi {
                 respondPaused(pause.get());
                 return;
             }
-            Bounds bounds = Bounds.of(shared.queueMessages(), topic.topicId(), queueId);
+            Bounds bounds = bounds();
             long min = bounds.minOffset();
             if (requestedOffset > min
                     && clientPosition
@@ -220,6 +221,19 @@ final class PullService implements PullByOffsetApi {
             }
         }
 
+        /** A lookup of one message also finds an unacknowledged message between gaps. */
+        private Bounds bounds() {
+            QueueMessageSource queues = shared.queueMessages();
+            Bounds bounds = Bounds.of(queues, topic.topicId(), queueId);
+            boolean findsOne = clientPosition.isEmpty()
+                    && messagesMax == 1
+                    && nextOffset < bounds.minOffset()
+                    && nextOffset >= queues.minOffset(topic.topicId(), queueId)
+                    && queues.gaps(topic.topicId(), queueId, nextOffset).stream()
+                            .noneMatch(gap -> gap.from() == nextOffset);
+            return findsOne ? new Bounds(nextOffset, bounds.stableOffset(), bounds.maxOffset()) : bounds;
+        }
+
         private OptionalLong offsetAfterRestore() {
             return usesRemotingProtocol && clientPosition.isPresent()
                     ? restoreGuard.admitPull(
@@ -270,9 +284,9 @@ final class PullService implements PullByOffsetApi {
 
         private void onScanned(ScanResult scan) {
             // The scan passes over messages that were deleted meanwhile, which the consumer may have to be told.
-            boolean omitsNothing =
-                    !scan.matches().isEmpty() && scan.endOffset() - nextOffset == scan.matches().size();
-            if (!omitsNothing && shared.queueMessages().minOffset(topic.topicId(), queueId) > nextOffset) {
+            boolean omitsNothing = !scan.matches().isEmpty()
+                    && scan.endOffset() - nextOffset == scan.matches().size();
+            if (!omitsNothing && bounds().minOffset() > nextOffset) {
                 load();
                 return;
             }

@@ -42,7 +42,7 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
             var ranges = index.locate(
                     topicId, queueId, new OffsetInterval(offset, maxOffset), Integer.MAX_VALUE, RANGES_MAX, bytesMax);
             // Clients skip the gaps of compaction, and must not skip messages that were deleted meanwhile.
-            if (index.minOffset(topicId, queueId) > offset) {
+            if (index.contiguousStart(topicId, queueId) > offset) {
                 return List.of();
             }
 

@@ -81,7 +81,7 @@ final class RecordOffsetLookup {
             int topicId = topics.topicOf(query.queue()).topicId();
             int queueId = query.queue().queueId();
             Optional<OffsetResult> result = switch (query.target()) {
-                case START -> Optional.of(OffsetResult.of(index.minOffset(topicId, queueId), -1));
+                case START -> Optional.of(OffsetResult.of(index.contiguousStart(topicId, queueId), -1));
                 case END ->
                     Optional.of(OffsetResult.of(
                             service.restorePoints

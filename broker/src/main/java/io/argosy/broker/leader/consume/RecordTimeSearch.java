@@ -61,7 +61,8 @@ final class RecordTimeSearch {
     private void startSection(long timeMillis, long end) {
         wantedMillis = timeMillis;
         sectionEnd = end;
-        sectionStart = index.lowerBoundOfRecordTime(topicId, queueId, timeMillis);
+        sectionStart = Math.max(
+                index.contiguousStart(topicId, queueId), index.lowerBoundOfRecordTime(topicId, queueId, timeMillis));
         offset = sectionStart;
     }
 

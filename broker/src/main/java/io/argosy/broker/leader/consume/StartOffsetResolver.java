@@ -65,7 +65,7 @@ public final class StartOffsetResolver {
                 awaitedTopics.get(PerUserLruCache.key(group, topic.name())).isPresent();
         List<Long> starts = IntStream.range(0, topic.queueCount())
                 .mapToObj(queueId -> allNew
-                        ? queues.minOffset(topic.topicId(), queueId)
+                        ? queues.contiguousStart(topic.topicId(), queueId)
                         : queues.stableOffset(topic.topicId(), queueId))
                 .toList();
         Runnable committed = () -> {
@@ -101,7 +101,7 @@ public final class StartOffsetResolver {
     OptionalLong earliestStartOffset(GroupQueueKey queue) {
         ConsumerGroupTable groupTable = shared.dependencies().groupTable();
         QueueMessageSource queues = shared.queueMessages();
-        long oldest = queues.minOffset(queue.topicId(), queue.queueId());
+        long oldest = queues.contiguousStart(queue.topicId(), queue.queueId());
         PerUserLruCache.Key key = PerUserLruCache.key(queue.group(), Integer.toString(queue.topicId()));
         boolean begun = groupTable.hasPosition(queue.group(), queue.topicId());
         if (!begun) {

@@ -6,7 +6,6 @@ import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFileWriter;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
-import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import java.io.IOException;
@@ -167,7 +166,8 @@ final class CompactionPass {
 
     private CompletableFuture<Void> rewrite(
             List<SelectedRange> ranges, List<HistoryFile> retired, CompactionProgress next) {
-        return job.compact(ranges, retired, next, this::removeReplacedMessages).thenAccept(doneFileIds::addAll);
+        return job.compact(ranges, retired, next, this::removeReplacedMessages, () -> {})
+                .thenAccept(doneFileIds::addAll);
     }
 
     private List<JobRow> removeReplacedMessages(JobRow row) {
@@ -181,12 +181,7 @@ final class CompactionPass {
         // Every gap is followed by a message, so that each reader reaches the end of the queue.
         long newestOffset = queues.stableOffset(topic.topicId(), selected.queueId()) - 1;
         if (queues.isAborted(topic.topicId(), selected.queueId(), range)) {
-            return List.of(
-                    range.endOffset() <= newestOffset
-                            ? JobRow.ofGap(selected.with(range.toGap()))
-                            : new JobRow(
-                                    selected.with(range.toAlwaysAborted()),
-                                    MessageEntry.SKIPPED.slice(range, topic.name())));
+            return List.of(JobRow.ofAborted(selected, newestOffset + 1));
         }
         var opened = new OpenedRow(row);
         opened.forEachRecord((record, offset) -> {

@@ -71,21 +71,27 @@ public final class HistoryJob {
      *     yet, by topic, queue and offset
      */
     public CompletableFuture<?> run(List<SelectedRange> selected, long movedIndex, List<HistoryFile> retired) {
-        return run(new FileSequence(selected, Set.of(), List::of), movedIndex, retired, Optional.empty());
+        return run(new FileSequence(selected, Set.of(), List::of), movedIndex, retired, Optional.empty(), () -> {});
     }
 
-    /** Runs a job that filters the rows of one topic and records its progress. Returns the IDs of the new files. */
+    /**
+     * Runs a job that filters the rows of one topic and records its progress. Returns the IDs of the new files.
+     *
+     * @param beforeCommit runs once the new files are durable, and cancels the job by throwing an exception
+     */
     CompletableFuture<List<Long>> compact(
             List<SelectedRange> selected,
             List<HistoryFile> retired,
             CompactionProgress progress,
-            Function<JobRow, List<JobRow>> filter) {
+            Function<JobRow, List<JobRow>> filter,
+            Runnable beforeCommit) {
         // With files of its own, the topic's next pass does not rewrite other topics.
         return run(
                 new FileSequence(selected, Set.of(progress.topicId()), filter),
                 state.queues().movedIndex(),
                 retired,
-                Optional.of(progress));
+                Optional.of(progress),
+                beforeCommit);
     }
 
     /** Returns the size of the messages that jobs and passes have read. */
@@ -99,12 +105,17 @@ public final class HistoryJob {
     }
 
     private CompletableFuture<List<Long>> run(
-            FileSequence files, long movedIndex, List<HistoryFile> retired, Optional<CompactionProgress> compaction) {
+            FileSequence files,
+            long movedIndex,
+            List<HistoryFile> retired,
+            Optional<CompactionProgress> compaction,
+            Runnable beforeCommit) {
         long trimIndex = state.queues().trimIndex();
         long previousMovedIndex = state.queues().movedIndex();
         return steps.runAfter(0, files::writeAll)
                 .whenComplete((names, failure) -> files.close())
                 .thenCompose(names -> new QuorumWait(steps, directory, names).await())
+                .thenRun(beforeCommit)
                 .thenCompose(done -> steps.propose(
                         new CommitHistoryFiles(
                                 clock.millis(),

@@ -80,6 +80,11 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             }
 
             @Override
+            public long contiguousStart(int topicId, int queueId) {
+                return index.contiguousStart(topicId, queueId);
+            }
+
+            @Override
             public long maxOffset(int topicId, int queueId) {
                 return index.maxOffset(topicId, queueId);
             }

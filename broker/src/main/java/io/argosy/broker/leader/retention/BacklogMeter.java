@@ -1,14 +1,18 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.group.OffsetSet;
 import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +24,8 @@ final class BacklogMeter {
     private final QueueIndex queues;
     private final int topicId;
     private final boolean opensFiles;
+    private final FinishedMessageMeter finishedMeter;
+    private volatile long finishedFileBytes;
 
     // By queue ID, the positions at the last measurement.
     private @Nullable MessagePosition[] firstRetained = {};
@@ -30,14 +36,30 @@ final class BacklogMeter {
         this.queues = queues;
         this.topicId = topicId;
         this.opensFiles = opensFiles;
+        this.finishedMeter = new FinishedMessageMeter(queues, topicId, opensFiles);
     }
+
+    /** Returns the size of the finished messages in history files at the last measurement. Does not block. */
+    long finishedFileBytes() {
+        return finishedFileBytes;
+    }
+
+    /**
+     * What the consumer groups of a topic have read.
+     *
+     * @param acknowledged see {@link FinishedMessageMeter#measure}; empty if finished messages cannot be removed, and so count as unread
+     * @param knownFinishedFileBytes the result of a meter that opens files, for one that does not
+     */
+    record Progress(
+            SlowestOffsets slowest, Optional<IntFunction<OffsetSet>> acknowledged, long knownFinishedFileBytes) {}
 
     /**
      * Measures the topic. May block on the disk.
      *
      * @param sizesOn whether new messages get a size in the queue index
      */
-    synchronized TopicBacklog measure(TopicView topic, SlowestOffsets slowest, boolean sizesOn, boolean holdsTraces) {
+    synchronized TopicBacklog measure(TopicView topic, Progress progress, boolean sizesOn, boolean holdsTraces) {
+        SlowestOffsets slowest = progress.slowest;
         if (firstUnread.length < topic.queueCount()) {
             firstRetained = Arrays.copyOf(firstRetained, topic.queueCount());
             firstUnread = Arrays.copyOf(firstUnread, topic.queueCount());
@@ -86,17 +108,37 @@ final class BacklogMeter {
                 ? unmovedBytes
                 : Math.max(sizesKnown ? 0 : savedBytes, retainedBytes - moved.retainedLogBytes());
         long physicalBytes = logBytes + moved.retainedBytes();
-        // Moved messages can take more or less space than in the log. The unread ones are assumed to change like all.
-        long physicalUnreadBytes = physicalBytes == retainedBytes || retainedBytes == 0
-                ? (offsets.isEmpty() ? 0 : Math.max(unreadBytes, physicalBytes - retainedBytes))
-                : (long) (physicalBytes * ((double) unreadBytes / retainedBytes));
+        long backlogBytes;
+        if (offsets.isEmpty()) {
+            backlogBytes = 0;
+        } else if (queues.hasGaps(topicId) && !topic.isCompacted()) {
+            backlogBytes = storedBytesFrom(offsets);
+        } else if (physicalBytes == retainedBytes || retainedBytes == 0) {
+            backlogBytes = Math.max(unreadBytes, physicalBytes - retainedBytes);
+        } else {
+            // Moved messages can take more or less space than in the log. The unread ones are assumed to change like
+            // all.
+            backlogBytes = (long) (physicalBytes * ((double) unreadBytes / retainedBytes));
+        }
+        backlogBytes = Math.min(physicalBytes, backlogBytes);
+        FinishedMessages finished = FinishedMessages.NONE;
+        if (progress.acknowledged.isPresent() && sizesKnown && savedBytes == 0) {
+            finished = finishedMeter.measure(offsets, progress.acknowledged.get());
+            if (!opensFiles && progress.knownFinishedFileBytes > 0) {
+                finished = finished.withFileBytes(Math.min(progress.knownFinishedFileBytes, fileBytesFrom(offsets)));
+            }
+            finished = finished.limitedTo(backlogBytes);
+        }
+        finishedFileBytes = finished.fileBytes();
         return new TopicBacklog(
                 topic,
                 // The topic's part of the log is an estimate near the trim index, whereas its retained bytes are exact.
                 Math.max(physicalBytes, queues.logBytes(topicId) + savedBytes + moved.storedBytes()),
                 physicalBytes,
                 logBytes,
-                Math.min(physicalBytes, physicalUnreadBytes),
+                backlogBytes - finished.bytes(),
+                finished,
+                List.of(),
                 !sizesKnown,
                 offsets,
                 slowestGroup,
@@ -104,6 +146,34 @@ final class BacklogMeter {
                 oldestUnreadMillis,
                 Optional.ofNullable(oldest),
                 holdsTraces);
+    }
+
+    /** Returns the space that the messages from an offset of each queue on take. Their size in the log would include the gaps. */
+    private long storedBytesFrom(Map<Integer, Long> offsets) {
+        long bytes = fileBytesFrom(offsets);
+        for (Map.Entry<Integer, Long> queue : offsets.entrySet()) {
+            int queueId = queue.getKey();
+            long firstInLog = Math.max(queue.getValue(), queues.history().endOffset(topicId, queueId));
+            Optional<MessagePosition> first = queues.estimateFirstMessageAtOrAfter(topicId, queueId, firstInLog);
+            if (first.isPresent()) {
+                bytes += Math.max(
+                        0,
+                        queues.cumulativeQueueBytes(topicId, queueId)
+                                - first.get().queueBytesBefore());
+            }
+        }
+        return bytes;
+    }
+
+    private long fileBytesFrom(Map<Integer, Long> offsets) {
+        long bytes = 0;
+        for (Map.Entry<Integer, Long> queue : offsets.entrySet()) {
+            for (HistoryTable.Located located :
+                    queues.history().extentsFrom(topicId, queue.getKey(), queue.getValue())) {
+                bytes += located.extent().fileBytesFrom(queue.getValue());
+            }
+        }
+        return bytes;
     }
 
     /** Returns the first retained message at or after the offset; null if there is none. */

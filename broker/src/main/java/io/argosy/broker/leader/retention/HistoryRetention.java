@@ -55,6 +55,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private final RangeSelector selector;
     private final HistoryJob job;
     private final Compactor compactor;
+    private final FinishedMessageRemover remover;
 
     /** The files that a rewrite would not shrink, by ID, with their retained bytes at that time. */
     private final Map<Long, Long> unshrinkableFiles = new HashMap<>();
@@ -84,6 +85,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
         this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
+        this.remover = new FinishedMessageRemover(dependencies, job, steps);
         this.compactor = new Compactor(new Compactor.Dependencies(state, job, steps, dependencies.clock()));
     }
 
@@ -199,6 +201,13 @@ final class HistoryRetention implements RetentionCheck.Handler {
             return cut(cut.keptBytes(), check);
         } else if (action instanceof RetentionAction.DropFiles drop) {
             return drop(drop.files().iterator());
+        } else if (action instanceof RetentionAction.RemoveFinished remove) {
+            return remover.runJob(remove.backlog(), check).thenAccept(removed -> {
+                if (removed) {
+                    changed = true;
+                    measure(check);
+                }
+            });
         } else if (action instanceof RetentionAction.Move move) {
             return move(move.upToIndex(), check);
         } else if (action instanceof RetentionAction.ReleaseSaved) {
@@ -254,7 +263,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         List<StartOffset> offsets = new StartOffsetPlanner(queues).planCut(before, keptBytes, check.appliedIndex());
         for (TopicBacklog backlog : before.backlogs()) {
             if (!backlog.topic().isDeleted()
-                    && keptBytes.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE) < backlog.unreadBytes()) {
+                    && keptBytes.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE) < backlog.neededBytes()) {
                 unreadNeededSinceIndex = check.appliedIndex(); // The next such cut waits for new passes.
             }
         }

@@ -16,6 +16,8 @@ sealed interface RetentionAction {
     /** @param keptBytes the size to which topics are cut, by topic ID */
     record Cut(Map<Integer, Long> keptBytes) implements RetentionAction {}
 
+    record RemoveFinished(TopicBacklog backlog) implements RetentionAction {}
+
     record DropFiles(List<HistoryFile> files) implements RetentionAction {}
 
     /** @param remainingBytes an estimate of the messages that must be moved before a trim frees space */

@@ -56,6 +56,7 @@ final class RetentionPlanner {
                         .map(RetentionAction.Cut::new);
             case DROP_FILES ->
                 Optional.of(unneededFiles()).filter(files -> !files.isEmpty()).map(RetentionAction.DropFiles::new);
+            case REMOVE_FINISHED -> removeFinished();
             case MOVE -> Optional.of(move()).filter(planned -> planned.upToIndex() > movedIndex);
             case RELEASE_SAVED_MESSAGES ->
                 Optional.of(new RetentionAction.ReleaseSaved())
@@ -89,6 +90,16 @@ final class RetentionPlanner {
         return Optional.of(new RetentionAction.Expire(byAge));
     }
 
+    private Optional<RetentionAction> removeFinished() {
+        TopicBacklog topic = storage.topics().shortage().finishedTopic().orElse(null);
+        if (topic == null
+                || storage.manifest().movedIndex() == 0
+                || !hasSpaceForJob(Math.min(topic.unreadBytes(), topic.retainedLogBytes()))) {
+            return Optional.empty();
+        }
+        return Optional.of(new RetentionAction.RemoveFinished(topic));
+    }
+
     List<HistoryFile> unneededFiles() {
         return storage.manifest().files().values().stream()
                 .filter(file -> storage.isBackedUpOrInGap(file) && storage.retainedBytesOf(file) == 0)
@@ -108,9 +119,11 @@ final class RetentionPlanner {
         RetentionAction.Move planned = HistoryPlanner.planMove(storage);
         // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up first.
         long upToIndex = movedIndex > storage.trimIndex() ? 0 : Math.max(planned.upToIndex(), storage.trimIndex());
-        // Compaction waits for the first job, which ends the rules of lower feature levels.
+        // Gaps wait for the first job, which ends the rules of lower feature levels.
+        boolean needsGaps = !storage.topics().compacted().isEmpty()
+                || storage.topics().shortage().finishedTopic().isPresent();
         return new RetentionAction.Move(
-                Math.max(upToIndex, storage.topics().compacted().isEmpty() ? 0 : 1),
+                Math.max(upToIndex, needsGaps ? 1 : 0),
                 planned.remainingBytes() + (storage.check().indexBySize() > 0 ? storage.savedBytes() : 0));
     }
 

@@ -7,6 +7,7 @@ public enum RetentionStep {
     EXPIRE,
     CUT,
     DROP_FILES,
+    REMOVE_FINISHED,
     MOVE,
     RELEASE_SAVED_MESSAGES,
     TRIM,

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
+import io.argosy.broker.leader.retention.TopicBacklog.Charge;
 import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
@@ -10,10 +11,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
- * Decides which topics may send. Only a topic with undeletable messages is ever limited: it rejects sends at its reserve, or at its
- * share of a {@link SharedBudget}. A pure function of its arguments; immutable.
+ * Decides which topics may send. Only a topic with undeletable messages, which include its protected dead letters and retries, is ever
+ * limited: it rejects sends at its reserve, or at its share of a {@link SharedBudget}. A pure function of its arguments; immutable.
  */
 public final class SendLimits {
 
@@ -25,6 +27,9 @@ public final class SendLimits {
     private final Map<Integer, Long> bytesByTopic = new HashMap<>();
     private final Map<String, Long> bytesByNamespace = new HashMap<>();
 
+    /** By the ID of the paying topic, the bytes that it has in each dead-letter or retry topic. */
+    private final Map<Integer, Map<String, Long>> chargesByTopic = new HashMap<>();
+
     /**
      * @param reserved at least the topics that have a reserve
      * @param backlogs at least the topics that have undeletable messages
@@ -32,17 +37,28 @@ public final class SendLimits {
     public SendLimits(StorageLimits limits, List<TopicView> reserved, Collection<TopicBacklog> backlogs) {
         this.limits = limits;
         this.reserves = limits.effectiveReserves(reserved);
-        List<SharedBudget.Usage> uses = new ArrayList<>();
+        Map<Integer, String> namespaces = new HashMap<>();
         for (TopicBacklog backlog : backlogs) {
-            int topicId = backlog.topic().topicId();
-            String namespace = limits.namespaceOf(backlog.topic());
-            long bytes = backlog.undeletableBytes();
-            uses.add(new SharedBudget.Usage(topicId, namespace, Math.max(0, bytes - reserveOf(topicId))));
-            bytesByTopic.put(topicId, bytes);
-            bytesByNamespace.merge(namespace, bytes, Long::sum);
+            List<Charge> charges = backlog.charges().isEmpty()
+                    ? List.of(new Charge(backlog.topic(), backlog.undeletableBytes()))
+                    : backlog.charges();
+            for (Charge charge : charges) {
+                String namespace = limits.namespaceOf(charge.payer());
+                namespaces.put(charge.payer().topicId(), namespace);
+                bytesByTopic.merge(charge.payer().topicId(), charge.bytes(), Long::sum);
+                bytesByNamespace.merge(namespace, charge.bytes(), Long::sum);
+            }
+            for (Charge charge : backlog.charges()) {
+                chargesByTopic
+                        .computeIfAbsent(charge.payer().topicId(), id -> new TreeMap<>())
+                        .merge(backlog.topic().name(), charge.bytes(), Long::sum);
+            }
         }
+        List<SharedBudget.Usage> uses = new ArrayList<>();
+        namespaces.forEach((topicId, namespace) -> uses.add(new SharedBudget.Usage(
+                topicId, namespace, Math.max(0, bytesByTopic.getOrDefault(topicId, 0L) - reserveOf(topicId)))));
         this.totalBytes =
-                backlogs.stream().mapToLong(TopicBacklog::undeletableBytes).sum();
+                bytesByTopic.values().stream().mapToLong(Long::longValue).sum();
         this.totalBytesMax = (long) (THRESHOLDS.undeletable() * limits.limitBytes());
         long reservedBytes =
                 reserves.values().stream().mapToLong(Long::longValue).sum();
@@ -81,17 +97,35 @@ public final class SendLimits {
         }
     }
 
+    /** Returns whether the topic has a limit, because it or its dead letters or retries are protected. */
+    boolean isLimited(TopicView topic) {
+        return TopicBacklog.hasUndeletableMessages(topic) || chargesByTopic.containsKey(topic.topicId());
+    }
+
+    /** Returns the bytes of dead letters and retries that count against the topic's share. */
+    public long chargedBytes(TopicView topic) {
+        return chargesOf(topic).values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private Map<String, Long> chargesOf(TopicView topic) {
+        return chargesByTopic.getOrDefault(topic.topicId(), Map.of());
+    }
+
+    private static long ownBytes(TopicBacklog backlog) {
+        return backlog.charges().isEmpty() ? backlog.undeletableBytes() : 0;
+    }
+
     /** Returns the topic's limit; empty if all its messages are deletable. */
     Optional<Limit> limitOf(TopicBacklog backlog) {
         TopicView topic = backlog.topic();
-        if (!TopicBacklog.hasUndeletableMessages(topic)) {
+        if (!isLimited(topic)) {
             return Optional.empty();
         }
         long shareBytes = shareBytes(topic);
         Cause cause = shareBytes == namespaceShareBytes(topic)
                 ? Cause.NAMESPACE
                 : topic.keepsAllWhenFull() ? Cause.FOREVER : Cause.SHARE;
-        Limit share = new Limit(cause, shareBytes, backlog.undeletableBytes());
+        Limit share = new Limit(cause, shareBytes, ownBytes(backlog) + chargedBytes(topic));
         Limit reserve = new Limit(
                 Cause.RESERVE, reserves.getOrDefault(topic.topicId(), topic.reserveBytes()), backlog.unreadBytes());
         boolean rejectsAtReserve = topic.rejectsWhenFull() && topic.reserveBytes() > 0;
@@ -103,6 +137,20 @@ public final class SendLimits {
         return limitOf(backlog)
                 .filter(limit -> limit.freeBytes() <= 0)
                 .map(limit -> new WriteBlockedTopic(
-                        backlog.topic(), backlog.slowestGroup(), Math.max(1, limit.limitBytes), limit.cause));
+                        backlog.topic(),
+                        backlog.slowestGroup(),
+                        Math.max(1, limit.limitBytes),
+                        limit.cause,
+                        largestCharge(backlog, limit)));
+    }
+
+    /** Returns the dead-letter or retry topic that takes more of the share than the topic's own messages do. */
+    private Optional<String> largestCharge(TopicBacklog backlog, Limit limit) {
+        if (limit.cause == Cause.RESERVE || chargedBytes(backlog.topic()) <= ownBytes(backlog)) {
+            return Optional.empty();
+        }
+        return chargesOf(backlog.topic()).entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey);
     }
 }

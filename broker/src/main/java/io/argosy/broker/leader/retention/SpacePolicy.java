@@ -21,7 +21,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Decides how many bytes each topic keeps when the retained messages do not fit (docs/concepts/retention.md). It deletes in stages:
- * traces, deleted topics, read messages, and then unread messages. Each stage cuts the largest topics of the largest namespaces to a common
+ * traces, deleted topics, messages that are not {@linkplain TopicBacklog#neededBytes needed}, and then needed ones. Each stage cuts the largest topics of the largest namespaces to a common
  * size, but no topic below its <i>floor</i> for that stage. A pure function of its arguments; immutable.
  */
 public final class SpacePolicy {
@@ -69,9 +69,9 @@ public final class SpacePolicy {
                         - sum(liveByNamespace.values(), topics -> sum(topics, TopicBacklog::retainedBytes)));
         chooseSmallBacklogs();
         keptBytes = keep(THRESHOLDS.retained(), 0, Map.of());
-        retainedShares = estimateShares(this::kept, this::unreadFloor);
+        retainedShares = estimateShares(this::kept, this::neededFloor);
         unreadShares =
-                estimateShares(backlog -> Math.min(kept(backlog), unreadFloor(backlog)), this::smallBacklogFloor);
+                estimateShares(backlog -> Math.min(kept(backlog), neededFloor(backlog)), this::smallBacklogFloor);
     }
 
     private long budgetBytes(double ratio, long dirtyBytes) {
@@ -88,7 +88,8 @@ public final class SpacePolicy {
         for (List<TopicBacklog> namespace : liveByNamespace.values()) {
             long soFar = 0;
             for (TopicBacklog backlog : namespace.stream()
-                    .filter(each -> !TopicBacklog.hasUndeletableMessages(each.topic()))
+                    .filter(each -> !TopicBacklog.hasUndeletableMessages(each.topic())
+                            && each.charges().isEmpty())
                     .sorted(Comparator.comparingLong(this::unreadBytesBeyondReserve))
                     .toList()) {
                 soFar += unreadBytesBeyondReserve(backlog);
@@ -127,7 +128,7 @@ public final class SpacePolicy {
                     > 0;
             // A namespace's own limit takes precedence over the protection of its small backlogs.
             for (ToLongFunction<TopicBacklog> floor : List.<ToLongFunction<TopicBacklog>>of(
-                    this::unreadFloor, this::smallBacklogFloor, this::lowestFloor)) {
+                    this::neededFloor, this::smallBacklogFloor, this::lowestFloor)) {
                 if (!isDirty
                         || sum(topics, each -> kept.getOrDefault(each.topic().topicId(), 0L)) > triggerBytes(name)) {
                     kept.putAll(
@@ -140,7 +141,7 @@ public final class SpacePolicy {
         for (Stage stage : List.of(
                 new Stage(backlog -> backlog.holdsTraces() ? 0 : Long.MAX_VALUE, marginRatio),
                 new Stage(backlog -> backlog.topic().isDeleted() ? 0 : Long.MAX_VALUE, marginRatio),
-                new Stage(this::unreadFloor, marginRatio),
+                new Stage(this::neededFloor, marginRatio),
                 new Stage(this::smallBacklogFloor, 0))) {
             if (sum(kept.values(), bytes -> bytes) > budgetBytes(triggerRatio, dirty)) {
                 var fitting = cutToFit(backlogs.values(), kept, stage.floor, budgetBytes(THRESHOLDS.retained(), dirty));
@@ -173,6 +174,10 @@ public final class SpacePolicy {
 
     private long unreadFloor(TopicBacklog backlog) {
         return Math.max(lowestFloor(backlog), backlog.unreadBytes());
+    }
+
+    private long neededFloor(TopicBacklog backlog) {
+        return Math.max(lowestFloor(backlog), backlog.neededBytes());
     }
 
     /** Returns the sizes by topic ID at which the topics fit the budget, as far as their floors permit. */
@@ -270,11 +275,11 @@ public final class SpacePolicy {
         return keep(THRESHOLDS.reclaim(), READ_MARGIN_RATIO, dirtyBytes);
     }
 
-    /** Returns by how much a changed table can grow until any topic is cut, or until one loses unread messages; negative beyond that. */
-    ToLongFunction<TopicBacklog> bytesUntilCut(boolean ofUnread) {
+    /** Returns by how much a changed table can grow until any topic is cut, or until one loses needed messages; negative beyond that. */
+    ToLongFunction<TopicBacklog> bytesUntilCut(boolean ofNeeded) {
         Map<String, Long> byNamespace = new HashMap<>();
         liveByNamespace.forEach((name, topics) ->
-                byNamespace.put(name, sum(topics, ofUnread ? this::unreadFloor : TopicBacklog::retainedBytes)));
+                byNamespace.put(name, sum(topics, ofNeeded ? this::neededFloor : TopicBacklog::retainedBytes)));
         long freeBytes = budgetBytes(THRESHOLDS.reclaim(), 0) - sum(byNamespace.values(), bytes -> bytes);
         return backlog -> {
             String name = limits.namespaceOf(backlog.topic());
@@ -305,7 +310,8 @@ public final class SpacePolicy {
 
     /** Returns a size up to which the topic keeps all its messages if no other topic changes. */
     long retainableBytes(TopicBacklog backlog) {
-        long shareBytes = retainedShares.getOrDefault(backlog.topic().topicId(), 0L);
+        long shareBytes = (backlog.hasLongRetention() ? unreadShares : retainedShares)
+                .getOrDefault(backlog.topic().topicId(), 0L);
         return Math.max(
                 reserveOf(backlog),
                 Math.min(shareBytes, Math.max(sizeCutByAge(backlog), backlog.retainedBytes() + freeBytes)));
@@ -317,7 +323,7 @@ public final class SpacePolicy {
                 && !backlog.topic().isDeleted()
                 && !backlog.sizesAreLowerBounds()
                 && !backlog.holdsTraces()
-                && backlog.topic().retention().compareTo(HistoryPlanner.SHORT_RETENTION_MAX) <= 0;
+                && !backlog.hasLongRetention();
         return staysInLog
                 ? Math.max(unreadFloor(backlog), (long) (DELETABLE_RATIO_MIN * limits.limitBytes()))
                 : Long.MAX_VALUE;

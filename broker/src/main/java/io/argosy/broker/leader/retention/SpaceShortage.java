@@ -5,9 +5,11 @@ import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 import io.argosy.broker.leader.history.Compactor.Schedule;
 import io.argosy.broker.leader.history.Compactor.TopicState;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
@@ -15,13 +17,15 @@ import java.util.function.ToLongFunction;
  * is needed. A pure function of one measurement.
  *
  * @param keptBytes the topics that are cut now, by ID, with their remaining sizes
- * @param needsUnread whether unread messages must be cut, now or after the urgent passes
+ * @param finishedTopic the topic whose {@link FinishedMessages} must be removed next, to reach its remaining size
+ * @param needsUnread whether needed messages must be cut, now or after the urgent passes
  * @param urgentTopics the topics that need a pass regardless of their schedule
  * @param defersCut whether the urgent passes decide if more is cut
  * @param isNear whether a topic may soon be cut or reject sends
  */
 record SpaceShortage(
         Map<Integer, Long> keptBytes,
+        Optional<TopicBacklog> finishedTopic,
         boolean needsUnread,
         List<TopicBacklog> urgentTopics,
         boolean defersCut,
@@ -29,6 +33,8 @@ record SpaceShortage(
 
     /** A pass rewrites a whole topic, so other topics cause one only if it may free this part of the limit. */
     private static final double DIRTY_RATIO_MIN = 0.01;
+
+    private static final double TOLERATED_FINISHED_RATIO = 0.02;
 
     /** A pass is urgent once the dirty bytes equal the remaining space, or after a restore, this multiple of it. */
     private static final int SUSPENDED_DIRTY_FACTOR = 3;
@@ -46,7 +52,7 @@ record SpaceShortage(
         Map<Integer, Long> measured = policy.bytesToKeep(Map.of());
         Map<Integer, Long> afterPasses = totalDirtyBytes == 0 ? measured : policy.bytesToKeep(dirtyBytes);
         List<TopicBacklog> all = policy.backlogs();
-        boolean needsUnread = all.stream().anyMatch(topic -> bytesOf(afterPasses, topic) < unreadBytes(topic));
+        boolean needsUnread = all.stream().anyMatch(topic -> bytesOf(afterPasses, topic) < topic.neededBytes());
 
         int factor = isSuspended ? SUSPENDED_DIRTY_FACTOR : 1;
         ToLongFunction<TopicBacklog> untilCut = policy.bytesUntilCut(isSuspended);
@@ -94,9 +100,9 @@ record SpaceShortage(
         boolean cutsReadFirst =
                 isSuspended || compacted.values().stream().anyMatch(state -> state.schedule() == Schedule.FAILING);
         for (TopicBacklog topic : all) {
-            long bytes = Math.max(bytesOf(afterPasses, topic), Math.min(unreadBytes(topic), bytesOf(atBest, topic)));
+            long bytes = Math.max(bytesOf(afterPasses, topic), Math.min(topic.neededBytes(), bytesOf(atBest, topic)));
             if (cutsReadFirst || topic.topic().isDeleted() || topic.holdsTraces()) {
-                bytes = Math.min(bytes, Math.max(bytesOf(measured, topic), unreadBytes(topic)));
+                bytes = Math.min(bytes, Math.max(bytesOf(measured, topic), topic.neededBytes()));
             }
             if (bytes < topic.retainedBytes()) {
                 kept.put(topic.topic().topicId(), bytes);
@@ -106,14 +112,32 @@ record SpaceShortage(
         boolean isNear = defersCut
                 || !kept.isEmpty()
                 || limits.stream().anyMatch(limit -> limit.usedBytes() >= THRESHOLDS.reclaim() * limit.limitBytes());
-        return new SpaceShortage(kept, needsUnread, urgent, defersCut, isNear);
+        return new SpaceShortage(kept, finishedTopic(policy, kept), needsUnread, urgent, defersCut, isNear);
     }
 
     private static long bytesOf(Map<Integer, Long> sizes, TopicBacklog topic) {
         return sizes.getOrDefault(topic.topic().topicId(), topic.retainedBytes());
     }
 
-    private static long unreadBytes(TopicBacklog topic) {
-        return topic.topic().isDeleted() ? 0 : topic.unreadBytes();
+    /** Removing finished messages rewrites unread ones, so a few may stay, such as those that a busy consumer acknowledges out of order. */
+    private static Optional<TopicBacklog> finishedTopic(SpacePolicy policy, Map<Integer, Long> keptBytes) {
+        List<TopicBacklog> candidates = policy.backlogs().stream()
+                .filter(topic -> topic.finished().bytes() > 0
+                        && bytesOf(keptBytes, topic) < topic.retainedBytes() - topic.leadingReadBytes())
+                .sorted(Comparator.comparingLong(
+                                (TopicBacklog topic) -> topic.finished().bytes())
+                        .reversed())
+                .toList();
+        StorageLimits limits = policy.limits();
+        long totalBytes =
+                candidates.stream().mapToLong(topic -> topic.finished().bytes()).sum();
+        for (TopicBacklog topic : candidates) {
+            long namespaceBytes = limits.namespaces().storageLimitBytes(limits.namespaceOf(topic.topic()));
+            if (totalBytes > TOLERATED_FINISHED_RATIO * limits.limitBytes()
+                    || topic.finished().bytes() > TOLERATED_FINISHED_RATIO * namespaceBytes) {
+                return Optional.of(topic);
+            }
+        }
+        return Optional.empty();
     }
 }

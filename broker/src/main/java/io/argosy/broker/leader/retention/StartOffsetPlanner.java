@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -38,6 +39,11 @@ record StartOffsetPlanner(QueueIndex queues) {
     private record Cut(long readUpToIndex, long allUpToIndex) {
 
         static final Cut NONE = new Cut(0, 0);
+
+        /** Later messages can have a protection that the measurement does not show. */
+        Cut upTo(long measuredIndex) {
+            return new Cut(readUpToIndex, Math.min(allUpToIndex, measuredIndex));
+        }
     }
 
     /** Returns the start offsets that must rise for a topic's size limit and, if requested, its retention period. */
@@ -84,7 +90,7 @@ record StartOffsetPlanner(QueueIndex queues) {
                         (group.size() == 1 ? kept : floor).applyAsLong(backlog),
                         policy.reserveOf(backlog),
                         readUpToIndex);
-                offsets.addAll(plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut));
+                offsets.addAll(plan(backlog, Long.MIN_VALUE, Long.MAX_VALUE, cut.upTo(measuredIndex)));
             }
         }
         return offsets;
@@ -96,9 +102,7 @@ record StartOffsetPlanner(QueueIndex queues) {
         double totalBytes = 0;
         for (TopicBacklog backlog : topics) {
             double aboveFloor = backlog.retainedBytes() - floor.applyAsLong(backlog);
-            spansOf(backlog, false)
-                    .forEach(span ->
-                            spans.add(span.prefix(aboveFloor / (backlog.retainedBytes() - backlog.unreadBytes()))));
+            spansOf(backlog, false).forEach(span -> spans.add(span.prefix(aboveFloor / backlog.leadingReadBytes())));
             totalBytes += aboveFloor;
         }
         return logIndexAt(spans, bytes / totalBytes);
@@ -174,7 +178,7 @@ record StartOffsetPlanner(QueueIndex queues) {
     private Cut cutOf(TopicBacklog backlog, long keptBytes, long reserveBytes, long measuredIndex) {
         // A cut is an estimate, so it stays clear of the reserve.
         long excessBytes = backlog.retainedBytes() - Math.max(keptBytes, reserveBytes + reserveBytes / 8);
-        long readBytes = backlog.retainedBytes() - backlog.unreadBytes();
+        long readBytes = backlog.leadingReadBytes();
         if (excessBytes <= 0) {
             return Cut.NONE;
         }
@@ -182,9 +186,12 @@ record StartOffsetPlanner(QueueIndex queues) {
             return new Cut(
                     Math.min(measuredIndex, logIndexAt(spansOf(backlog, false), (double) excessBytes / readBytes)), 0);
         }
-        double unreadFraction = (double) (excessBytes - readBytes) / backlog.unreadBytes();
-        return new Cut(
-                measuredIndex, excessBytes == readBytes ? 0 : logIndexAt(spansOf(backlog, true), unreadFraction));
+        long unreadExcessBytes = excessBytes - readBytes - backlog.finished().bytes();
+        if (unreadExcessBytes <= 0) {
+            return new Cut(measuredIndex, 0);
+        }
+        double fraction = (double) unreadExcessBytes / (backlog.retainedBytes() - readBytes);
+        return new Cut(measuredIndex, logIndexAt(spansOf(backlog, true), fraction));
     }
 
     /** Returns the read or the unread part of each queue. */
@@ -195,14 +202,34 @@ record StartOffsetPlanner(QueueIndex queues) {
         List<Span> spans = new ArrayList<>();
         for (int queueId = 0; queueId < backlog.topic().queueCount(); queueId++) {
             long border = backlog.firstUnreadOffsets().getOrDefault(queueId, Long.MAX_VALUE);
+            long from = unread ? border : 0;
+            long to = unread ? Long.MAX_VALUE : border;
+            if (queues.hasGaps(topicId) && !byOffset && from < to) {
+                from = addSpansOfExtents(spans, topicId, queueId, from, to);
+            }
             spans.add(new Span(
                     topicId,
                     queueId,
                     byOffset,
-                    pointAt(topicId, queueId, unread ? border : 0, byOffset),
-                    pointAt(topicId, queueId, unread ? Long.MAX_VALUE : border, byOffset)));
+                    pointAt(topicId, queueId, from, byOffset),
+                    pointAt(topicId, queueId, to, byOffset)));
         }
         return spans;
+    }
+
+    /** Gaps keep their positions in bytes but take no space, so each extent counts with its size. Returns the offset after the spans. */
+    private long addSpansOfExtents(List<Span> spans, int topicId, int queueId, long fromOffset, long toOffset) {
+        long from = Math.max(fromOffset, queues.minOffset(topicId, queueId));
+        for (HistoryTable.Located located : queues.history().extentsFrom(topicId, queueId, from)) {
+            HistoryExtent extent = located.extent();
+            long to = Math.min(toOffset, extent.endOffset());
+            if (from < to) {
+                long bytes = extent.fileBytesFrom(from) - extent.fileBytesFrom(to);
+                spans.add(new Span(topicId, queueId, true, new Point(from, 0), new Point(to, bytes)));
+                from = to;
+            }
+        }
+        return from;
     }
 
     /**

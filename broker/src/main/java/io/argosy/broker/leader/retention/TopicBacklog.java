@@ -1,9 +1,11 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.group.OffsetSet;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -16,6 +18,9 @@ import java.util.Optional;
  * @param retainedBytes the size of the messages at or above the start offsets
  * @param retainedLogBytes the part of {@code retainedBytes} that is not in history files
  * @param unreadBytes the size of the unread messages
+ * @param finished the messages between and after the unread ones that are read or aborted
+ * @param charges the topics against whose shares the unread messages count, if these are dead letters or retries that keep the protection
+ *     of their origin; otherwise empty
  * @param sizesAreLowerBounds whether the topic has messages from before feature level 16, whose size in the log is unknown
  * @param firstUnreadOffsets by queue ID, the offset of the first unread message that is not deleted; only queues that have such a
  *     message are present
@@ -32,6 +37,8 @@ public record TopicBacklog(
         long retainedBytes,
         long retainedLogBytes,
         long unreadBytes,
+        FinishedMessages finished,
+        List<Charge> charges,
         boolean sizesAreLowerBounds,
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
@@ -42,6 +49,9 @@ public record TopicBacklog(
 
     /** The {@link #oldestUnreadLogIndex} of a topic without unread messages. It is above every log index. */
     public static final long NOTHING_UNREAD = Long.MAX_VALUE;
+
+    /** Unread bytes of a dead-letter or retry topic that count against the share of a topic. */
+    public record Charge(TopicView payer, long bytes) {}
 
     public TopicBacklog {
         firstUnreadOffsets = Collections.unmodifiableMap(
@@ -55,7 +65,43 @@ public record TopicBacklog(
 
     /** Returns the size of the messages that a lack of space never deletes. */
     public long undeletableBytes() {
-        return !hasUndeletableMessages(topic) ? 0 : topic.keepsAllWhenFull() ? retainedBytes : unreadBytes;
+        if (hasUndeletableMessages(topic)) {
+            return topic.keepsAllWhenFull() ? retainedBytes : unreadBytes;
+        }
+        return charges.isEmpty() ? 0 : unreadBytes;
+    }
+
+    /**
+     * Returns the size of the messages that a lack of space deletes last or never. A long retention exists for replays, so read messages
+     * are then needed too.
+     */
+    public long neededBytes() {
+        if (topic.isDeleted() || holdsTraces) {
+            return 0;
+        }
+        return hasLongRetention() ? retainedBytes : unreadBytes;
+    }
+
+    boolean hasLongRetention() {
+        return topic.retention().compareTo(HistoryPlanner.SHORT_RETENTION_MAX) > 0;
+    }
+
+    /** Returns whether the topic is unchanged since an earlier measurement, and the messages that were acknowledged then still are. */
+    boolean confirms(TopicBacklog earlier) {
+        for (Map.Entry<Integer, OffsetSet> queue :
+                earlier.finished.acknowledged().entrySet()) {
+            long firstUnread = firstUnreadOffsets.getOrDefault(queue.getKey(), Long.MAX_VALUE);
+            OffsetSet now = finished.acknowledged().getOrDefault(queue.getKey(), new OffsetSet());
+            if (queue.getValue().countShared(now) < queue.getValue().count(firstUnread, Long.MAX_VALUE)) {
+                return false;
+            }
+        }
+        return topic.equals(earlier.topic);
+    }
+
+    /** Returns the size of the read messages before the first unread one of each queue, which a start offset can delete. */
+    long leadingReadBytes() {
+        return retainedBytes - unreadBytes - finished.bytes();
     }
 
     /**
@@ -77,12 +123,22 @@ public record TopicBacklog(
 
     /** Returns the same measurements for a topic whose settings have changed. */
     public TopicBacklog withTopic(TopicView changed) {
+        return copyWith(changed, charges);
+    }
+
+    TopicBacklog withCharges(List<Charge> newCharges) {
+        return copyWith(topic, newCharges);
+    }
+
+    private TopicBacklog copyWith(TopicView changed, List<Charge> newCharges) {
         return new TopicBacklog(
                 changed,
                 storedBytes,
                 retainedBytes,
                 retainedLogBytes,
                 unreadBytes,
+                finished,
+                newCharges,
                 sizesAreLowerBounds,
                 firstUnreadOffsets,
                 slowestGroup,

@@ -1,10 +1,14 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.leader.history.MessageScanner;
+import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.OffsetSet;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
@@ -22,6 +26,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -31,11 +36,14 @@ import java.util.stream.IntStream;
  * Measures the {@link TopicBacklog} of topics, as applied on this replica. Any thread may call it, and every method may
  * block on the state store.
  *
- * <p>A message is <i>unread</i> if it is at or after the first unacknowledged offset of the slowest consumer group in
- * its queue. A consumer group that reads the topic but has not started a queue counts from the start of that queue.
- * Deleted and expired consumer groups do not count, nor do broadcast consumers, which keep their offsets themselves. In
- * a topic without a consumer group, every message is unread. A dead-letter message is unread until it is redriven,
- * even if other consumer groups have read it ({@link TopicView#redriveConsumerGroup}).
+ * <p>A message is <i>unread</i> if it is not aborted, and a consumer group of its topic has neither acknowledged it nor committed a later
+ * offset. A consumer group that reads the topic but has not started a queue has read nothing there. In a topic without a consumer group,
+ * every message is unread. A dead-letter message is unread until it is redriven, even if other consumer groups have read it ({@link
+ * TopicView#redriveConsumerGroup}).
+ *
+ * <p>Deleted consumer groups do not count, nor do broadcast consumers, which keep their offsets themselves. An expired consumer group
+ * counts only where {@link TopicView#keepsAbsentConsumerGroups}. Below {@link Feature#FINISHED_MESSAGE_GAPS}, all messages after the first
+ * unread one of a queue count as unread, because nothing can delete them.
  */
 public final class TopicBacklogs {
 
@@ -57,6 +65,7 @@ public final class TopicBacklogs {
     private final InstantSource clock;
     private final TraceSettings traces;
     private final LongSupplier nanoClock;
+    private final OriginProtection origins;
     private final Map<Integer, BacklogMeter> meters = new ConcurrentHashMap<>();
 
     /** Separate, so that the applier thread never waits for the lock of a meter that reads a file. */
@@ -65,18 +74,19 @@ public final class TopicBacklogs {
     private volatile Measurement lastMeasurement;
 
     /**
-     * Creates the measurements of one replica.
+     * Creates measurements that read no message, and so cannot tell the origins of dead letters and retries apart.
      *
      * @param isGroupExpired tests whether a consumer group is unused, so that nothing is retained for it
      * @param nanoClock a monotonic clock
      */
     public TopicBacklogs(
             ReplicatedState state, Predicate<String> isGroupExpired, InstantSource clock, LongSupplier nanoClock) {
-        this(state, isGroupExpired, TraceSettings.DEFAULT, clock, nanoClock);
+        this(state, Optional.empty(), isGroupExpired, TraceSettings.DEFAULT, clock, nanoClock);
     }
 
     public TopicBacklogs(
             ReplicatedState state,
+            Optional<MessageLog> log,
             Predicate<String> isGroupExpired,
             TraceSettings traces,
             InstantSource clock,
@@ -89,6 +99,8 @@ public final class TopicBacklogs {
         this.isGroupExpired = isGroupExpired;
         this.clock = clock;
         this.nanoClock = nanoClock;
+        this.origins = new OriginProtection(
+                state, log.map(found -> new MessageScanner(state, found)), this::withCurrentProtection);
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
     }
 
@@ -104,13 +116,27 @@ public final class TopicBacklogs {
 
     /** Measures one topic now. */
     public TopicBacklog backlogOf(TopicView topic) {
-        return measure(topic, slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), isGroupExpired), true);
+        return measure(topic, slowestOffsets(topic), /* opensFiles= */ true);
     }
 
     /** Like {@link #backlogOf}, but opens no history file. A size can be wrong by a part of one extent per queue. */
     TopicBacklog estimateBacklogOf(TopicView topic) {
-        var slowest = slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), isGroupExpired);
-        return measure(topic, slowest, /* opensFiles= */ false);
+        return measure(topic, slowestOffsets(topic), /* opensFiles= */ false);
+    }
+
+    private OffsetSet acknowledgedOffsets(TopicView topic, SlowestOffsets slowest, int queueId) {
+        return slowest.group(queueId)
+                .map(group -> groups.readByAllOutOfOrder(
+                        new GroupQueueKey(group, topic.topicId(), queueId), ignoredGroupsOf(topic)))
+                .orElseGet(OffsetSet::new);
+    }
+
+    private Predicate<String> ignoredGroupsOf(TopicView topic) {
+        return topic.keepsAbsentConsumerGroups() ? group -> false : isGroupExpired;
+    }
+
+    private SlowestOffsets slowestOffsets(TopicView topic) {
+        return slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), ignoredGroupsOf(topic));
     }
 
     /** Returns the size of the messages of all topics, without opening a history file. */
@@ -127,14 +153,19 @@ public final class TopicBacklogs {
      */
     public Optional<TopicBacklog> backlogAfterOffsetReset(TopicView topic, String group, Map<Integer, Long> offsets) {
         List<FirstUnreadOffset> unread = new ArrayList<>(groups.firstUnreadOffsets(topic.topicId()));
-        SlowestOffsets before = slowestOffsets(topic, unread, isGroupExpired);
+        SlowestOffsets before = slowestOffsets(topic, unread, ignoredGroupsOf(topic));
         unread.removeIf(first -> first.group().equals(group) && offsets.containsKey(first.queueId()));
         offsets.forEach((queueId, offset) -> unread.add(new FirstUnreadOffset(group, queueId, offset)));
         // The reset is progress, so an expired consumer group counts again.
-        SlowestOffsets after = slowestOffsets(topic, unread, isGroupExpired.and(name -> !name.equals(group)));
-        return IntStream.range(0, topic.queueCount()).anyMatch(id -> after.offset(id) < before.offset(id))
-                ? Optional.of(measure(topic, after, true))
-                : Optional.empty();
+        SlowestOffsets after =
+                slowestOffsets(topic, unread, ignoredGroupsOf(topic).and(name -> !name.equals(group)));
+        if (IntStream.range(0, topic.queueCount()).noneMatch(id -> after.offset(id) < before.offset(id))) {
+            return Optional.empty();
+        }
+        // The reset discards the acknowledgements after the new offsets.
+        var progress = new BacklogMeter.Progress(after, Optional.empty(), 0);
+        return Optional.of(
+                measure(new BacklogMeter(queues, topic.topicId(), true), withCurrentProtection(topic), progress));
     }
 
     private static SlowestOffsets slowestOffsets(
@@ -157,17 +188,16 @@ public final class TopicBacklogs {
                 .forEach(topic -> byId.put(topic.topicId(), topic));
         meters.keySet().retainAll(byId.keySet());
         estimatingMeters.keySet().retainAll(byId.keySet());
+        origins.retainTopics(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
         byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic)));
         for (String group : groups.groups()) {
-            if (!isGroupExpired.test(group)) {
-                groups.unreadByTopic(group).forEach((topicId, started) -> {
-                    SlowestOffsets offsets = slowest.get(topicId);
-                    if (offsets != null) {
-                        offsets.add(started);
-                    }
-                });
-            }
+            groups.unreadByTopic(group).forEach((topicId, started) -> {
+                TopicView topic = byId.get(topicId);
+                if (topic != null && !ignoredGroupsOf(topic).test(group)) {
+                    Objects.requireNonNull(slowest.get(topicId)).add(started);
+                }
+            });
         }
         List<TopicBacklog> backlogs = byId.values().stream()
                 .map(topic -> measure(topic, Objects.requireNonNull(slowest.get(topic.topicId())), true))
@@ -190,10 +220,27 @@ public final class TopicBacklogs {
         return nanoClock.getAsLong() - known.reusableUntilNanos < 0 ? known.backlogs : measureAll();
     }
 
-    private TopicBacklog measure(TopicView topic, SlowestOffsets slowest, boolean opensFiles) {
-        boolean hasSizes = features.isOn(Feature.RESERVES);
+    private TopicBacklog measure(TopicView configured, SlowestOffsets slowest, boolean opensFiles) {
+        TopicView topic = withCurrentProtection(configured);
+        Optional<IntFunction<OffsetSet>> acknowledged = Optional.empty();
+        if (features.isOn(Feature.FINISHED_MESSAGE_GAPS) && !topic.keepsAllWhenFull() && !topic.isDeleted()) {
+            acknowledged = Optional.of(queueId -> acknowledgedOffsets(topic, slowest, queueId));
+        }
+        var progress = new BacklogMeter.Progress(
+                slowest, acknowledged, meterOf(topic, true).finishedFileBytes());
+        TopicBacklog backlog = measure(meterOf(topic, opensFiles), topic, progress);
+        if (features.isOn(Feature.HISTORY_FILES) && OriginProtection.appliesTo(topic)) {
+            return backlog.withCharges(origins.chargesOf(backlog, opensFiles));
+        }
+        return backlog;
+    }
+
+    private TopicBacklog measure(BacklogMeter meter, TopicView topic, BacklogMeter.Progress progress) {
+        return meter.measure(topic, progress, features.isOn(Feature.RESERVES), traces.holdsTraces(topic));
+    }
+
+    private BacklogMeter meterOf(TopicView topic, boolean opensFiles) {
         return (opensFiles ? meters : estimatingMeters)
-                .computeIfAbsent(topic.topicId(), topicId -> new BacklogMeter(queues, topicId, opensFiles))
-                .measure(withCurrentProtection(topic), slowest, hasSizes, traces.holdsTraces(topic));
+                .computeIfAbsent(topic.topicId(), topicId -> new BacklogMeter(queues, topicId, opensFiles));
     }
 }

@@ -96,8 +96,13 @@ public final class TopicSpaceGate implements WriteGate {
         this.leading = leading;
         queues.addAppendListener((topicId, queueId, stableOffset) -> topics.topic(topicId)
                 .map(backlogs::withCurrentProtection)
-                .filter(TopicBacklog::hasUndeletableMessages)
+                .filter(this::isMeasured)
                 .ifPresent(topicsWithNewMessages::add));
+    }
+
+    /** Dead letters and retries can count against the share of another topic. */
+    private boolean isMeasured(TopicView topic) {
+        return sendLimits.isLimited(topic) || OriginProtection.appliesTo(topic);
     }
 
     @Override
@@ -141,7 +146,7 @@ public final class TopicSpaceGate implements WriteGate {
 
     private Optional<WriteBlockedTopic> writeBlockOf(TopicView configured) {
         TopicView topic = backlogs.withCurrentProtection(configured);
-        Measurement last = TopicBacklog.hasUndeletableMessages(topic) ? measurements.get(topic.topicId()) : null;
+        Measurement last = sendLimits.isLimited(topic) ? measurements.get(topic.topicId()) : null;
         return last == null ? Optional.empty() : sendLimits.blockOf(last.backlog.withTopic(topic));
     }
 
@@ -238,14 +243,16 @@ public final class TopicSpaceGate implements WriteGate {
             measureAllBacklogs(this::measureBacklog);
             logBlockedTopicChanges();
         } else {
-            topicsAtLimit().forEach(full -> measureBacklog(full.topic()));
+            for (WriteBlockedTopic full : topicsAtLimit()) {
+                measureBacklog(full.topic());
+                full.failedMessageTopic().flatMap(topics::topic).ifPresent(this::measureBacklog);
+            }
             updateLimits();
         }
     }
 
     private void measureAllBacklogs(Consumer<TopicView> measure) {
-        Predicate<TopicView> isLimited =
-                topic -> TopicBacklog.hasUndeletableMessages(backlogs.withCurrentProtection(topic));
+        Predicate<TopicView> isLimited = topic -> isMeasured(backlogs.withCurrentProtection(topic));
         measurements
                 .keySet()
                 .removeIf(topicId -> topics.topic(topicId).filter(isLimited).isEmpty());

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.Optional;
 
@@ -10,8 +11,14 @@ import java.util.Optional;
  *
  * @param group the slowest consumer group; empty if the topic has none
  * @param limitBytes the reserve or share that the unread messages fill; 0 if instead they block a trim of the log
+ * @param failedMessageTopic the dead-letter or retry topic that holds most of the messages that fill the share
  */
-public record WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes, Cause cause) {
+public record WriteBlockedTopic(
+        TopicView topic, Optional<String> group, long limitBytes, Cause cause, Optional<String> failedMessageTopic) {
+
+    public WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes, Cause cause) {
+        this(topic, group, limitBytes, cause, Optional.empty());
+    }
 
     /** The limit that the topic has reached. */
     public enum Cause {
@@ -38,6 +45,10 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
         String rejects = "topic " + topic.name() + " rejects new messages: ";
         String quoted = ShellQuoting.quoteLastArgument(topic.name());
         String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
+        if (failedMessageTopic.isPresent()) {
+            return rejects + "its dead letters and retries fill its share of " + ByteSizes.format(limitBytes) + "; "
+                    + failedMessageRemedy(failedMessageTopic.get()) + ", or ask an operator to raise " + more;
+        }
         if (topic.isCompacted() && cause != Cause.RESERVE) {
             return rejects + "it is compacted, and its messages fill its share of " + ByteSizes.format(limitBytes)
                     + "; delete keys by sending only tombstones, "
@@ -69,7 +80,39 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
                         + (reserved
                                 ? "raise the reserve with 'argosy topic alter --reserve SIZE " + quoted + "'"
                                 : "ask an operator to raise " + more)
+                        + shown.map(this::releaseAdvice).orElse("")
                 : rejects + "the log needs free space, but the topic retains old messages that " + unread + "; "
                         + consumers;
+    }
+
+    /** A topic without consumer groups counts all its messages as unread, so the last consumer group must skip them instead. */
+    private String releaseAdvice(String name) {
+        String arguments = ShellQuoting.quoteLastArgument(name) + " " + ShellQuoting.quote(topic.name());
+        return ". If " + name + " no longer needs these messages, release them with "
+                + ShellQuoting.inSentence("argosy group seek --to-latest " + arguments) + ", or with "
+                + ShellQuoting.inSentence("argosy group forget " + arguments)
+                + " if other consumer groups read the topic";
+    }
+
+    /** Returns the consumer group that must read or redrive messages before the topic accepts new ones. */
+    public Optional<String> blockingGroup() {
+        if (failedMessageTopic.isEmpty()) {
+            return group;
+        }
+        String holder = failedMessageTopic.get();
+        String owner = OriginProtection.groupOf(holder);
+        return Optional.of(ResourceNames.isDlqTopic(holder) ? ResourceNames.REDRIVE_PREFIX + owner : owner);
+    }
+
+    private String failedMessageRemedy(String holder) {
+        if (!Namespaces.prefixOf(holder).equals(Namespaces.prefixOf(topic.name()))) {
+            return "ask an operator to run 'argosy cluster status'";
+        }
+        if (ResourceNames.isRetryTopic(holder)) {
+            return "start more consumers of " + OriginProtection.groupOf(holder);
+        }
+        String owner = ShellQuoting.quoteLastArgument(OriginProtection.groupOf(holder));
+        return "redrive them with " + ShellQuoting.inSentence("argosy dlq redrive " + owner) + ", delete them with "
+                + ShellQuoting.inSentence("argosy topic truncate " + ShellQuoting.quoteLastArgument(holder));
     }
 }

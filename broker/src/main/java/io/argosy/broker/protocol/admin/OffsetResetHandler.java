@@ -106,7 +106,11 @@ record OffsetResetHandler(AdminDependencies dependencies) {
 
     private SoughtQueue queueResetResult(
             SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
-        long min = dependencies.state().queues().minOffset(topic.topicId(), queueId);
+        boolean readsByOffset =
+                progress.isPresent() && progress.get().pullOffset().isPresent();
+        long min = readsByOffset
+                ? dependencies.state().queues().contiguousStart(topic.topicId(), queueId)
+                : dependencies.state().queues().minOffset(topic.topicId(), queueId);
         long max = dependencies.state().queues().stableOffset(topic.topicId(), queueId);
         long from = Math.max(min, progress.map(QueueView::baseOffset).orElse(min));
         long wanted = switch (request.getToCase()) {

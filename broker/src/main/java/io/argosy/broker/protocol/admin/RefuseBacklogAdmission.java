@@ -77,8 +77,8 @@ record RefuseBacklogAdmission(
                 .toList();
         List<TopicView> topics = Stream.concat(others.stream().map(TopicBacklog::topic), Stream.of(changed))
                 .toList();
-        long limitBytes =
-                new SendLimits(dependencies.leader().spaceMonitor().limits(), topics, others).shareBytes(changed);
+        var limits = new SendLimits(dependencies.leader().spaceMonitor().limits(), topics, others);
+        long limitBytes = Math.max(0, limits.shareBytes(changed) - limits.chargedBytes(changed));
         return bytes <= limitBytes
                 ? Optional.empty()
                 : Optional.of("topic " + changed.name() + " would have " + ByteSizes.format(bytes)

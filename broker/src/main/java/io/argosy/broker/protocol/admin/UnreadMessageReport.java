@@ -33,10 +33,11 @@ final class UnreadMessageReport {
                 .fullTopics()
                 .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
                         .setTopic(full.topic().name())
-                        .setGroup(full.group().orElse(""))
+                        .setGroup(full.blockingGroup().orElse(""))
                         .setIsShare(full.cause() != WriteBlockedTopic.Cause.RESERVE)
-                        .setKeepsForever(
-                                full.topic().keepsAllWhenFull() && full.cause() != WriteBlockedTopic.Cause.RESERVE)
+                        .setKeepsForever(full.topic().keepsAllWhenFull()
+                                && full.cause() != WriteBlockedTopic.Cause.RESERVE
+                                && full.failedMessageTopic().isEmpty())
                         .setCompacted(full.topic().isCompacted())
                         .setIsNamespaceLimit(full.cause() == WriteBlockedTopic.Cause.NAMESPACE)
                         .setReserveBytes(full.limitBytes())));

@@ -27,6 +27,11 @@ public final class AckedOffsets {
         baseOffset = source.baseOffset;
     }
 
+    /** Returns the acknowledged offsets above the base offset, which the caller must not change. */
+    OffsetSet aboveBaseOffset() {
+        return ackedAboveBaseOffset;
+    }
+
     long baseOffset() {
         return baseOffset;
     }

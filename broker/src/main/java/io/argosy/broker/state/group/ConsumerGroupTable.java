@@ -308,7 +308,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return queue -> {
             Optional<CommittedOffset> stored = committedOffset(queue);
             return stored.isEmpty() && ackedTopicIds.contains(queue.topicId())
-                    ? Optional.of(new CommittedOffset(offsetRanges.minOffset(queue.topicId(), queue.queueId()), ""))
+                    ? Optional.of(
+                            new CommittedOffset(offsetRanges.contiguousStart(queue.topicId(), queue.queueId()), ""))
                     : stored.filter(offset -> !offset.equals(CommittedOffset.DELETED));
         };
     }
@@ -431,6 +432,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> matches.test(queue.progress)))
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** Returns the sorted IDs of the topics in which the consumer group has progress. */
+    public synchronized List<Integer> topicIdsOf(String name) {
+        return List.copyOf(queuesByTopicOf(name).keySet());
     }
 
     public synchronized boolean hasProgress(String name, int topicId) {
@@ -828,6 +834,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized void beforeDeletion(int topicId, Map<Integer, Long> offsetsByQueue, DeleteBefore command) {
         if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
             beforeTruncation(topicId, offsetsByQueue);
+        } else if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
+            for (String name : deletionCounts.consumerGroupsOf(topicId)) {
+                int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
+                deletionCounts.countBeforeGaps(
+                        groupId, topicId, queuesOf(name, topicId), offsetsByQueue, command.timestampMillis());
+            }
         } else if (featureEnabled.test(Feature.SPACE_CUTS)) {
             long millis = command.timestampMillis();
             // Expiry is the normal end of a message in a topic without consumer groups.
@@ -1153,6 +1165,27 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                         .forEach((queueId, queue) ->
                                 unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset()))));
         return unread;
+    }
+
+    /**
+     * Returns a new set with the offsets after the first unread one of a queue that all consumer groups have read.
+     *
+     * @param slowest the consumer group with the lowest first unread offset, and the queue
+     * @param isIgnored tests whether a consumer group may lose the messages after the last one that it has read
+     */
+    public synchronized OffsetSet readByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
+        var read = new OffsetSet();
+        findQueue(slowest).ifPresent(queue -> read.addAll(queue.progress.readOutOfOrder()));
+        for (String name : deletionCounts.consumerGroupsOf(slowest.topicId())) {
+            if (read.size() > 0 && !name.equals(slowest.group())) {
+                QueueProgress progress = findQueue(new GroupQueueKey(name, slowest.topicId(), slowest.queueId()))
+                        .map(queue -> queue.progress)
+                        .orElseGet(QueueProgress::new);
+                long end = isIgnored.test(name) ? progress.readEndOffset() : Long.MAX_VALUE;
+                read.retainWithin(progress.firstUnreadOffset(), end, progress.readOutOfOrder());
+            }
+        }
+        return read;
     }
 
     /** Returns a consumer group's first unread offset in each queue in which it has progress, by topic ID. */

@@ -260,6 +260,23 @@ public final class DeletionCounts {
                 : startOfCountedLoss(new StoredQueue(NO_GROUP, topicId, queueId), Map.of(), end);
     }
 
+    /**
+     * Counts the unread messages below the offsets in each queue in which the consumer group has not read that far. The other consumer
+     * groups lose nothing, because their unread messages stay between the gaps.
+     */
+    void countBeforeGaps(
+            int groupId, int topicId, Map<Integer, AppliedQueue> queues, Map<Integer, Long> ends, long millis) {
+        ends.forEach((queueId, end) -> {
+            var queue = new StoredQueue(groupId, topicId, queueId);
+            AppliedQueue applied = queues.get(queueId);
+            QueueProgress progress = applied == null ? EMPTY_PROGRESS : applied.progress;
+            if (progress.readEndOffset() < end && get(queue).countedUpToOffset < end) {
+                recordLoss(groupId, topicId, queues, Map.of(queueId, end), millis);
+                put(queue, new Count(end, deletedUnreadCount(queue, progress, end)));
+            }
+        });
+    }
+
     /** Like {@link #recordLoss}, for the topic's own count. */
     void recordLossOfTopic(int topicId, Map<Integer, Long> starts, long millis) {
         if (!hasConsumerGroup(topicId)) {

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.group;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -96,6 +97,91 @@ public final class OffsetSet {
         }
     }
 
+    public void addAll(OffsetSet other) {
+        other.bitmapChunks.forEach((number, added) -> {
+            if (added == FULL_CHUNK) {
+                add(number * OFFSETS_PER_CHUNK, (number + 1) * OFFSETS_PER_CHUNK);
+                return;
+            }
+            long[] words = writableChunk(number);
+            for (int i = 0; i < WORDS_PER_CHUNK; i++) {
+                size += Long.bitCount(added[i] & ~words[i]);
+                words[i] |= added[i];
+            }
+            internChunkIfFull(number, words);
+        });
+    }
+
+    private long[] writableChunk(long number) {
+        long[] words = bitmapChunks.get(number);
+        if (words == null) {
+            words = new long[WORDS_PER_CHUNK];
+            putChunk(number, words);
+        } else if (words == FULL_CHUNK) {
+            words = FULL_CHUNK.clone();
+            bitmapChunks.put(number, words);
+            memoryBytes += CHUNK_ARRAY_HEAP_BYTES;
+        }
+        return words;
+    }
+
+    /** Removes the offsets in [first, end) that the other set lacks. */
+    void retainWithin(long first, long end, OffsetSet other) {
+        if (first >= end) {
+            return;
+        }
+        for (long number : List.copyOf(bitmapChunks
+                .subMap(first / OFFSETS_PER_CHUNK, true, (end - 1) / OFFSETS_PER_CHUNK, true)
+                .keySet())) {
+            long[] kept = other.bitmapChunks.get(number);
+            if (kept == FULL_CHUNK) {
+                continue;
+            }
+            long[] words = writableChunk(number);
+            long start = number * OFFSETS_PER_CHUNK;
+            long to = Math.min(end, start + OFFSETS_PER_CHUNK);
+            for (long from = Math.max(first, start); from < to; from = (from & -Long.SIZE) + Long.SIZE) {
+                int i = wordIndexOf(from);
+                long removed = words[i] & mask(from, to) & ~(kept == null ? 0 : kept[i]);
+                words[i] &= ~removed;
+                size -= Long.bitCount(removed);
+            }
+        }
+    }
+
+    public void removeFrom(long offset) {
+        retainWithin(Math.max(0, offset), Long.MAX_VALUE, new OffsetSet());
+    }
+
+    /** Returns how many offsets are in both sets. */
+    public long countShared(OffsetSet other) {
+        var shared = new OffsetSet(this);
+        shared.retainWithin(0, Long.MAX_VALUE, other);
+        return shared.size;
+    }
+
+    /** Returns the offset after the highest one; 0 if the set is empty. */
+    public long endOffset() {
+        return endOffsetBelow(Long.MAX_VALUE);
+    }
+
+    /** Returns the offset after the highest one that is below the limit; 0 if there is none. */
+    public long endOffsetBelow(long limit) {
+        for (Map.Entry<Long, long[]> chunk : bitmapChunks
+                .headMap(limit / OFFSETS_PER_CHUNK, true)
+                .descendingMap()
+                .entrySet()) {
+            for (int i = WORDS_PER_CHUNK - 1; i >= 0; i--) {
+                long start = chunk.getKey() * OFFSETS_PER_CHUNK + (long) i * Long.SIZE;
+                long present = start < limit ? chunk.getValue()[i] & mask(start, limit) : 0;
+                if (present != 0) {
+                    return start + Long.SIZE - Long.numberOfLeadingZeros(present);
+                }
+            }
+        }
+        return 0;
+    }
+
     public void removeBelow(long offset) {
         long number = offset / OFFSETS_PER_CHUNK;
         while (!bitmapChunks.isEmpty() && bitmapChunks.firstKey() < number) {
@@ -103,16 +189,11 @@ public final class OffsetSet {
             size -= count(words, 0, OFFSETS_PER_CHUNK);
             memoryBytes -= MAP_ENTRY_HEAP_BYTES + (words == FULL_CHUNK ? 0 : CHUNK_ARRAY_HEAP_BYTES);
         }
-        long[] words = bitmapChunks.get(number);
         long start = number * OFFSETS_PER_CHUNK;
-        if (words == null || offset == start) {
+        if (offset == start || !bitmapChunks.containsKey(number)) {
             return;
         }
-        if (words == FULL_CHUNK) {
-            words = FULL_CHUNK.clone();
-            bitmapChunks.put(number, words);
-            memoryBytes += CHUNK_ARRAY_HEAP_BYTES;
-        }
+        long[] words = writableChunk(number);
         for (long from = start; from < offset; from += Long.SIZE) {
             long removed = words[wordIndexOf(from)] & mask(from, offset);
             words[wordIndexOf(from)] &= ~removed;

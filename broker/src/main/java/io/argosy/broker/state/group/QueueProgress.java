@@ -200,6 +200,16 @@ public final class QueueProgress {
         return first;
     }
 
+    /** Returns the offsets after {@link #firstUnreadOffset} that are read. The caller must not change the set. */
+    OffsetSet readOutOfOrder() {
+        return usesCommittedOffset() ? new OffsetSet() : acked.aboveBaseOffset();
+    }
+
+    /** Returns the offset after the last read message. */
+    long readEndOffset() {
+        return Math.max(firstUnreadOffset(), readOutOfOrder().endOffset());
+    }
+
     /** Returns whether any message at or above the offset was delivered, acknowledged or committed. */
     boolean hasProgressFrom(long first) {
         return firstUnreadOffset() > first

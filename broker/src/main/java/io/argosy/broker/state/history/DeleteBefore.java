@@ -25,7 +25,12 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
         /** A user's request, so that the messages do not count as deleted unread. */
         TRUNCATION(1),
         /** The storage limit of the broker group or of a namespace. */
-        SPACE(2);
+        SPACE(2),
+        /**
+         * Like {@link #SPACE}, but the start offsets stay. Jobs then replace the acknowledged messages below the offsets by gaps, so
+         * readers by offset must begin after them.
+         */
+        ACKNOWLEDGED(3);
 
         private final byte code;
 

@@ -40,6 +40,11 @@ public record HistoryExtent(
         return Math.max(0, Math.min(1, (double) (offset - firstOffset) / (endOffset - firstOffset)));
     }
 
+    /** Returns the part of {@link #fileBytes} that the messages from the offset on take. */
+    public long fileBytesFrom(long offset) {
+        return fileBytes - (long) (fractionBelow(offset) * fileBytes);
+    }
+
     ByteBuffer writeTo(ByteBuffer out) {
         return out.putInt(topicId)
                 .putInt(queueId)

@@ -108,6 +108,17 @@ public final class HistoryTable implements CommandApplier {
         return findFirst(topicId, queueId, offset, store::scan);
     }
 
+    /** Returns the live extent that holds the offset, and the queue's later ones. */
+    public List<Located> extentsFrom(int topicId, int queueId, long offset) {
+        List<Located> found = new ArrayList<>();
+        store.scan(
+                Family.HISTORY,
+                extentKey(topicId, queueId, offset + 1, 0),
+                extentKey(topicId, queueId + 1, 0, 0),
+                liveExtents(visible, found::add));
+        return found;
+    }
+
     /** Returns the queue's last live extent. */
     public Optional<HistoryExtent> lastExtent(int topicId, int queueId) {
         return findFirst(topicId, queueId, 0, store::scanBackwards).map(Located::extent);

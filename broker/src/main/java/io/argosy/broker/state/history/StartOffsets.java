@@ -49,6 +49,11 @@ public final class StartOffsets {
         return new StartOffsets(store, KeyRange.SKIP_FLOORS);
     }
 
+    /** Loads a fourth table, with the offset after the last acknowledged message of each queue that a gap has replaced. */
+    public static StartOffsets ofContiguousStarts(StateStore store) {
+        return new StartOffsets(store, KeyRange.CONTIGUOUS_STARTS);
+    }
+
     public long get(int topicId, int queueId) {
         long[] offsets = ofTopic(topicId);
         return queueId >= 0 && queueId < offsets.length ? offsets[queueId] : 0;

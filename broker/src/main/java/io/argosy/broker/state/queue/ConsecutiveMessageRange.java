@@ -405,6 +405,11 @@ public final class ConsecutiveMessageRange implements HistoryFileWriter.IndexRan
         return isGapAt(encodedRow, 0);
     }
 
+    /** Returns false if this range only covers offsets: it is a gap, or keeps the place of aborted or lost messages. */
+    public boolean hasMessages() {
+        return !isGap() && transaction() != ALWAYS_ABORTED;
+    }
+
     private static boolean isGapAt(byte[] bytes, int position) {
         return (bytes[position] & VERSION_MASK) == VERSION_GAP;
     }

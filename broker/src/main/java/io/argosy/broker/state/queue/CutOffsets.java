@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Knows which deleted offsets of a queue a reader may skip without an error (docs/adr/0113). These are the offsets from the queue's
  * <i>skip floor</i> to the end of its last cut for space. Each of them was cut and counted as a loss, and no other deletion has followed.
- * Below feature level 23, the skip floor is 0. The applier thread writes; any thread may read, without blocking.
+ * Below feature level 23, the skip floor is 0. No reader by offset passes the gaps of acknowledged messages (docs/adr/0112). The applier thread writes; any thread may read, without blocking.
  */
 public final class CutOffsets {
 
@@ -21,12 +21,14 @@ public final class CutOffsets {
 
     private final StartOffsets cutEnds;
     private final StartOffsets skipFloors;
+    private final StartOffsets contiguousStarts;
     private BooleanSupplier storesSkipFloors = () -> false;
     private LossCounter lossCounter = (topicId, queueId, end) -> end;
 
     CutOffsets(StateStore store) {
         cutEnds = StartOffsets.ofCuts(store);
         skipFloors = StartOffsets.ofSkipFloors(store);
+        contiguousStarts = StartOffsets.ofContiguousStarts(store);
     }
 
     /** Call this before the first entry is applied. */
@@ -41,7 +43,18 @@ public final class CutOffsets {
     }
 
     boolean isCountedCutFrom(int topicId, int queueId, long offset) {
-        return wasCutFrom(topicId, queueId, offset) && offset >= skipFloors.get(topicId, queueId);
+        return wasCutFrom(topicId, queueId, offset)
+                && offset >= skipFloors.get(topicId, queueId)
+                && offset >= contiguousStart(topicId, queueId);
+    }
+
+    long contiguousStart(int topicId, int queueId) {
+        return contiguousStarts.get(topicId, queueId);
+    }
+
+    /** Records that gaps will replace acknowledged messages below the offset. */
+    void onAcknowledgedDeletion(int topicId, int queueId, long end) {
+        contiguousStarts.raise(topicId, queueId, end);
     }
 
     /** Records that the offsets from the queue's minimum offset up to {@code end} are being deleted. */
@@ -73,20 +86,24 @@ public final class CutOffsets {
     void onTopicDeleted(int topicId) {
         cutEnds.onTopicDeleted(topicId);
         skipFloors.onTopicDeleted(topicId);
+        contiguousStarts.onTopicDeleted(topicId);
     }
 
     void writeTo(StateStore.Batch batch) {
         cutEnds.writeTo(batch);
         skipFloors.writeTo(batch);
+        contiguousStarts.writeTo(batch);
     }
 
     /** A reader that sees the end of a cut must also see its skip floor. */
     void publishChanges() {
+        contiguousStarts.publishChanges();
         skipFloors.publishChanges();
         cutEnds.publishChanges();
     }
 
     void reload(StateStore store) {
+        contiguousStarts.reload(store);
         skipFloors.reload(store);
         cutEnds.reload(store);
     }

@@ -359,6 +359,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     @Override
+    public long contiguousStart(int topicId, int queueId) {
+        return Math.max(minOffset(topicId, queueId), cutOffsets.contiguousStart(topicId, queueId));
+    }
+
+    @Override
     public long maxOffset(int topicId, int queueId) {
         return offsets.endOffset(topicId, queueId);
     }
@@ -713,17 +718,24 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                     start.topicId(), start.queueId(), startOffsets.get(start.topicId(), start.queueId()));
             nextOffsetOf(start.topicId(), start.queueId()).ifPresent(end -> {
                 long offset = Math.min(start.offset(), end);
-                startOffsets.raise(start.topicId(), start.queueId(), offset);
-                cutOffsets.onDeletion(
-                        start.topicId(),
-                        start.queueId(),
-                        minOffset(start.topicId(), start.queueId()),
-                        offset,
-                        command.cause());
+                deleteBefore(start.topicId(), start.queueId(), offset, command.cause());
                 byTopic.computeIfAbsent(start.topicId(), id -> new TreeMap<>()).put(start.queueId(), offset);
             });
         }
         byTopic.forEach((topicId, starts) -> deletionListener.beforeDeletion(topicId, starts, command));
+    }
+
+    private void deleteBefore(int topicId, int queueId, long offset, DeleteBefore.Cause cause) {
+        if (cause != DeleteBefore.Cause.ACKNOWLEDGED) {
+            startOffsets.raise(topicId, queueId, offset);
+            cutOffsets.onDeletion(topicId, queueId, minOffset(topicId, queueId), offset, cause);
+        } else if (topics.topic(topicId)
+                .flatMap(TopicView::redriveConsumerGroup)
+                .isEmpty()) {
+            // Tools read dead letters by offset, and must find all that wait. The gaps of that queue hold only redriven
+            // ones.
+            cutOffsets.onAcknowledgedDeletion(topicId, queueId, offset);
+        }
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {

@@ -10,6 +10,14 @@ public interface QueueOffsetRanges {
     /** Returns the lowest readable offset: {@link #maxOffset} for an empty queue, and 0 for an unknown queue. */
     long minOffset(int topicId, int queueId);
 
+    /**
+     * Returns where readers by offset begin: the {@link #minOffset}, or the offset after the last acknowledged message that a full storage
+     * has replaced by a gap. Only the consumer groups that lease messages read those before it.
+     */
+    default long contiguousStart(int topicId, int queueId) {
+        return minOffset(topicId, queueId);
+    }
+
     /** Returns the offset after the last readable message; 0 for an unknown queue. */
     long maxOffset(int topicId, int queueId);
 

@@ -67,6 +67,11 @@ public final class TransactionalRanges {
         return oldest.isEmpty() ? Optional.empty() : Optional.ofNullable(oldest.get(new Queue(topicId, queueId)));
     }
 
+    /** Returns false if no stored record of the topic is known to be aborted. Does not block. */
+    public boolean hasAborts(int topicId) {
+        return topicsWithAborts.contains(topicId);
+    }
+
     /** Returns a log index that precedes all open records of the topics; {@link Long#MAX_VALUE} if they have none. */
     public long oldestBeginIndexOf(Set<Integer> topicIds) {
         return visibleOldest.entrySet().stream()

@@ -27,6 +27,7 @@ public enum KeyRange {
     AUDIT_EVENTS(Family.META, prefix("change:"), 7, "AuditLog"),
     CONSUMER_METADATA(Family.META, prefix("consumer:"), 14, "ConsumerMetadataTable"),
     BROKER_NAME_COUNT(Family.META, key("broker-names"), 22, "TopicTable"),
+    CONTIGUOUS_STARTS(Family.META, prefix("contiguous-starts"), 23, "StartOffsets"),
     CUT_OFFSETS(Family.META, prefix("cut-offsets"), 22, "StartOffsets"),
     DELETION_COUNTS(Family.META, prefix("deleted-unread"), 17, "DeletionCounts"),
     BROKER_GROUP_DIRECTORY(Family.META, key("directory"), 20, "DirectoryTable"),

@@ -102,6 +102,14 @@ public record TopicView(
         return whenFull == FullLogPolicy.REFUSE && !isDeleted();
     }
 
+    /**
+     * Returns whether a consumer group counts as a reader however long it is absent. A retry topic has only one consumer group, and may hold
+     * the messages of a topic that rejects sends when it is full.
+     */
+    public boolean keepsAbsentConsumerGroups() {
+        return rejectsWhenFull() || ResourceNames.isRetryTopic(name);
+    }
+
     /** Returns whether the cleanup policy includes compaction, so that each new message needs a key. */
     public boolean isCompacted() {
         return compaction.cleanup().compacts();

@@ -8,11 +8,16 @@ import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.broker.state.transaction.TransactionFixture;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,13 +47,7 @@ final class ConsumerGroupExpiryTest {
 
     private ConsumerGroupExpiry expiry(Duration time) {
         return new ConsumerGroupExpiry(
-                time,
-                leader.groupTable,
-                () -> isLeader,
-                group -> clients,
-                expiredGroups::add,
-                leader.clock,
-                nowNanos::get);
+                time, leader.state, () -> isLeader, group -> clients, expiredGroups::add, leader.clock, nowNanos::get);
     }
 
     private void advanceTime(Duration time) {
@@ -131,6 +130,65 @@ final class ConsumerGroupExpiryTest {
         leader.commit(new DeleteTopic(1, "orders"));
         advanceTime(Duration.ofDays(8));
         assertThat(expiredGroups).contains("g");
+    }
+
+    private void storeUnreadMessage() {
+        leader.commit(new PublishBatch.Builder(1, 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, 1)
+                .add(ByteBuffer.allocate(1), 0, 1, 0)
+                .build());
+    }
+
+    @Test
+    void offsetsAreKeptWhileAnUnreadMessageIsStoredOrCounted() {
+        storeUnreadMessage();
+        advanceTime(Duration.ofDays(30));
+        assertThat(expiry.isExpired("g")).isTrue();
+
+        leader.commit(new DeleteBefore(1, List.of(new DeleteBefore.StartOffset(1, 0, 1)), DeleteBefore.Cause.SPACE));
+        advanceTime(Duration.ofDays(30));
+
+        assertThat(expiredGroups).isEmpty();
+    }
+
+    @Test
+    void consumerGroupOfARefuseTopicIsKeptWithoutAnyMessageOrWarning() {
+        leader.commit(new CreateTopic(1, "ledger", 1, WEEK, FullLogPolicy.REFUSE, TopicType.NORMAL));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("books", 2, 0, 0));
+
+        advanceTime(Duration.ofDays(6));
+        assertThat(expiry.absenceRatios()).isEmpty();
+        advanceTime(Duration.ofDays(30));
+
+        assertThat(expiredGroups).containsOnly("g");
+    }
+
+    @Test
+    void operatorsAreWarnedBeforeUnreadMessagesLoseTheirProtection() {
+        storeUnreadMessage();
+        advanceTime(Duration.ofDays(5));
+        assertThat(expiry.absenceRatios()).isEmpty();
+
+        advanceTime(Duration.ofDays(1));
+        assertThat(expiry.absenceRatios().get("g")).isBetween(0.8, 0.9);
+
+        advanceTime(Duration.ofDays(2));
+        assertThat(expiry.isExpired("g")).isTrue();
+        assertThat(expiry.absenceRatios()).isEmpty();
+    }
+
+    @Test
+    void newLeaderWarnsForAnHourBeforeUnreadMessagesLoseTheirProtection() {
+        storeUnreadMessage();
+        isLeader = false;
+        advanceTime(Duration.ofDays(8));
+        isLeader = true;
+
+        advanceTime(Duration.ofMinutes(50));
+        assertThat(expiry.isExpired("g")).isFalse();
+        assertThat(expiry.absenceRatios()).containsOnlyKeys("g");
+
+        advanceTime(Duration.ofMinutes(20));
+        assertThat(expiry.isExpired("g")).isTrue();
     }
 
     @Test

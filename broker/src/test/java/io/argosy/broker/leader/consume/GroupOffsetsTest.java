@@ -251,7 +251,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
     void consumerGroupExpiresOnlyWithoutMembers() {
         var expiry = new ConsumerGroupExpiry(
                 Duration.ofMinutes(1),
-                leader.groupTable,
+                leader.state,
                 () -> true,
                 clients::clientsOf,
                 group -> deleteGroup(),

@@ -45,7 +45,8 @@ public final class GapFixture {
                                                         .with(row.selected()
                                                                 .range()
                                                                 .toGap()))
-                                                : row)))
+                                                : row),
+                                () -> {}))
                 .join();
     }
 

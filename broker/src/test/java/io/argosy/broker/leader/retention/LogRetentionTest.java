@@ -650,7 +650,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void unusedGroupProtectsNoUnreadMessagesBelowLevel16() {
+    void absentGroupProtectsItsUnreadMessagesBelowLevel16Too() {
         leader.startAtLevel(Feature.RESERVES.level() - 1);
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
@@ -664,8 +664,7 @@ class LogRetentionTest {
             retention.check();
         }
 
-        assertThat(leader.queues.minOffset(1, 0)).isGreaterThan(5);
-        assertThat(retention.gate().fullTopics()).isEmpty();
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(5);
     }
 
     /** One log for all: a group that stands still may cost the other topics their room, but says so. */
@@ -769,7 +768,7 @@ class LogRetentionTest {
     /** The topic is larger than the part of the storage that a topic with deletable messages would keep. */
     @ParameterizedTest
     @CsvSource({"false, 0", "true, 0", "false, 20", "true, 20"})
-    void lackOfSpaceDeletesFromARefuseTopicOnlyWhatItsActiveGroupsHaveRead(boolean hasUnusedGroup, long readOffset) {
+    void lackOfSpaceDeletesFromARefuseTopicOnlyWhatAllItsGroupsHaveRead(boolean hasUnusedGroup, long readOffset) {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(400 * MESSAGE_BYTES);
@@ -788,7 +787,7 @@ class LogRetentionTest {
             assertThat(retention.gate().rejectionReason()).isEmpty();
         }
 
-        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(readOffset);
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(hasUnusedGroup ? 5 : readOffset);
         assertThat(leader.queues.minOffset(2, 0)).isPositive();
     }
 }

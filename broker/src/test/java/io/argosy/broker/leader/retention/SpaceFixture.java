@@ -87,6 +87,8 @@ abstract class SpaceFixture {
                     bytes(),
                     bytes(),
                     unreadBytes,
+                    FinishedMessages.NONE,
+                    List.of(),
                     false,
                     any ? Map.of(0, 0L) : Map.of(),
                     Optional.of("slow").filter(group -> any),

@@ -6,6 +6,7 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.topic.TraceSettings;
 import io.argosy.wire.name.ResourceNames;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class TraceRetentionTest extends HistoryFixture {
@@ -33,7 +34,8 @@ class TraceRetentionTest extends HistoryFixture {
         store(custom, 30);
         store(createTopic("orders", 2, THREE_DAYS), 30);
         var settings = new TraceSettings(true, 20L * MESSAGE_BYTES, List.of("custom"));
-        var backlogs = new TopicBacklogs(leader.state, group -> false, settings, leader.clock, () -> 0);
+        var backlogs =
+                new TopicBacklogs(leader.state, Optional.empty(), group -> false, settings, leader.clock, () -> 0);
 
         assertThat(backlogs.measureAll())
                 .flatMap(backlog -> new StartOffsetPlanner(leader.queues).planExpiry(backlog, true, now()))

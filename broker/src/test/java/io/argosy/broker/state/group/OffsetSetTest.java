@@ -27,6 +27,42 @@ class OffsetSetTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4})
+    void unionAndIntersectionMatchAReferenceSet(int seed) {
+        Random random = new Random(seed);
+        int range = 4 * OffsetSet.OFFSETS_PER_CHUNK;
+        OffsetSet set = new OffsetSet();
+        BitSet expected = new BitSet();
+        for (int step = 0; step < 300; step++) {
+            OffsetSet other = new OffsetSet();
+            BitSet otherBits = new BitSet();
+            for (int left = random.nextInt(6); left > 0; left--) {
+                int first = random.nextInt(range);
+                int end = first + random.nextInt(random.nextBoolean() ? range : 100);
+                other.add(first, end);
+                otherBits.set(first, end);
+            }
+            BitSet shared = (BitSet) expected.clone();
+            shared.and(otherBits);
+            assertThat(set.countShared(other)).isEqualTo(shared.cardinality());
+            int from = random.nextInt(range);
+            int to = from + random.nextInt(range);
+            if (random.nextBoolean()) {
+                set.addAll(other);
+                expected.or(otherBits);
+            } else {
+                set.retainWithin(from, to, other);
+                expected.clear(from, to);
+                expected.or(shared);
+            }
+            assertThat(set.size()).isEqualTo(expected.cardinality());
+            assertThat(set.count(from, to)).isEqualTo(expected.get(from, to).cardinality());
+            assertThat(set.endOffsetBelow(to)).isEqualTo(expected.previousSetBit(to - 1) + 1);
+            assertThat(set.endOffset()).isEqualTo(expected.length());
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
     void matchesAReferenceSet(int seed) {
         Random random = new Random(seed);

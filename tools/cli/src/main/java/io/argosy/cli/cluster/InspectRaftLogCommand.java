@@ -338,9 +338,12 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             + TextFormatting.formatCount(save.queues().size(), "queue") + " saved in the state store";
                 }
                 case DELETE_BEFORE -> {
-                    int queues = DeleteBefore.decode(payload).offsets().size();
+                    DeleteBefore deletion = DeleteBefore.decode(payload);
+                    int queues = deletion.offsets().size();
                     body.put("queues", queues);
-                    yield "start offsets of " + TextFormatting.formatCount(queues, "queue") + " raised";
+                    yield deletion.cause() == DeleteBefore.Cause.ACKNOWLEDGED
+                            ? "acknowledged messages of " + TextFormatting.formatCount(queues, "queue") + " deleted"
+                            : "start offsets of " + TextFormatting.formatCount(queues, "queue") + " raised";
                 }
                 case ADD_FILE -> {
                     AddHistoryFile add = AddHistoryFile.decode(payload);

@@ -249,6 +249,17 @@ public final class UnreadRetentionIssues {
                     "Raise " + limit + ", or " + shrinkAdvice(full.getTopic(), full.getCompacted()),
                     details);
         }
+        if (full.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX) && !ResourceNames.isDlqTopic(full.getTopic())) {
+            String owner = full.getGroup().substring(ResourceNames.REDRIVE_PREFIX.length());
+            return new HealthIssue(
+                    HealthIssueKind.TOPIC_FULL,
+                    full.getTopic(),
+                    "topic " + full.getTopic() + " rejects new messages, because the dead letters of consumer group "
+                            + owner + " fill its share of " + TextFormatting.formatSize(full.getReserveBytes()) + ".",
+                    "Raise " + limit + ", or redrive them with argosy dlq redrive "
+                            + ShellQuoting.quoteLastArgument(owner),
+                    details.put("group", owner).put("deadLetters", true));
+        }
         boolean hasGroup = !full.getGroup().isEmpty();
         boolean reserveFull = full.getReserveBytes() > 0;
         String unread = "the messages that "

@@ -1,0 +1,158 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.history.MessageScanner;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.group.OffsetSet;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Knows from which topic each unread message of one dead-letter or retry topic has come. It reads each message once, so it also covers
+ * the messages of earlier versions. The lock guards all fields; methods block on the disk.
+ */
+final class MessageOrigins {
+
+    private static final Logger log = LoggerFactory.getLogger(MessageOrigins.class);
+
+    /** The origin of the messages that name no existing topic. */
+    static final int UNKNOWN = 0;
+
+    /** The origin of the messages that have not been read yet. */
+    static final int UNEXAMINED = -1;
+
+    /** Bounds the time of one measurement. Each scan reads a few megabytes. */
+    private static final int SCANS_PER_CALL_MAX = 8;
+
+    /** The examined messages of one origin. */
+    private static final class Messages {
+        final Map<Integer, OffsetSet> offsetsByQueue = new HashMap<>();
+        long count;
+        long bytes;
+    }
+
+    private final MessageScanner scanner;
+    private final TopicCatalog topics;
+    private final Map<Integer, Messages> messagesByOrigin = new HashMap<>();
+
+    // By queue ID, the messages in [first, next) are examined.
+    private long[] firstOffsets = {};
+    private long[] nextOffsets = {};
+
+    MessageOrigins(MessageScanner scanner) {
+        this.scanner = scanner;
+        this.topics = scanner.state().topics();
+    }
+
+    /** Returns by the ID of the origin topic which fraction of the unread bytes it has. An origin with an unread message is present. */
+    synchronized Map<Integer, Double> fractions(TopicBacklog backlog) {
+        TopicView topic = backlog.topic();
+        long[] endOffsets = new long[topic.queueCount()];
+        Arrays.setAll(endOffsets, queueId -> scanner.state().queues().maxOffset(topic.topicId(), queueId));
+        forgetReadMessages(backlog, endOffsets);
+        examineNewMessages(topic, endOffsets);
+        Map<Integer, Double> weights = new TreeMap<>();
+        double examinedCount = 0;
+        for (Map.Entry<Integer, Messages> origin : messagesByOrigin.entrySet()) {
+            Messages messages = origin.getValue();
+            long count = unreadCount(messages, backlog.finished());
+            if (count > 0) {
+                weights.put(origin.getKey(), (double) count * messages.bytes / messages.count);
+                examinedCount += count;
+            }
+        }
+        long unexaminedCount = unexaminedCount(endOffsets);
+        if (unexaminedCount > 0) {
+            double averageBytes = weights.isEmpty() ? 1 : sum(weights) / examinedCount;
+            weights.put(UNEXAMINED, unexaminedCount * averageBytes);
+        }
+        double total = sum(weights);
+        weights.replaceAll((origin, weight) -> weight / total);
+        return weights;
+    }
+
+    private void forgetReadMessages(TopicBacklog backlog, long[] endOffsets) {
+        long[] unread = new long[endOffsets.length];
+        Arrays.setAll(unread, queueId -> backlog.firstUnreadOffsets().getOrDefault(queueId, endOffsets[queueId]));
+        boolean startsAgain = unread.length != firstOffsets.length;
+        for (int queueId = 0; queueId < unread.length && !startsAgain; queueId++) {
+            startsAgain = unread[queueId] < firstOffsets[queueId];
+        }
+        if (startsAgain) {
+            messagesByOrigin.clear();
+            nextOffsets = unread.clone();
+        }
+        firstOffsets = unread;
+        Arrays.setAll(nextOffsets, queueId -> Math.max(nextOffsets[queueId], unread[queueId]));
+        for (Messages messages : messagesByOrigin.values()) {
+            messages.offsetsByQueue.forEach((queueId, offsets) -> offsets.removeBelow(unread[queueId]));
+        }
+        messagesByOrigin.values().removeIf(messages -> unreadCount(messages, FinishedMessages.NONE) == 0);
+    }
+
+    private void examineNewMessages(TopicView topic, long[] endOffsets) {
+        try {
+            for (int scans = 0; scans < SCANS_PER_CALL_MAX && unexaminedCount(endOffsets) > 0; scans++) {
+                scanner.scan(topic, nextOffsets, (queueId, offset, message) -> add(topic, queueId, offset, message));
+            }
+        } catch (IOException | CorruptEntryException | TrimmedException e) {
+            // The messages stay unexamined, which protects them, and the next measurement tries again.
+            log.debug("cannot read the origins of messages topic={} cause={}", topic.name(), e.toString());
+        }
+    }
+
+    private long unexaminedCount(long[] endOffsets) {
+        long count = 0;
+        for (int queueId = 0; queueId < endOffsets.length; queueId++) {
+            count += Math.max(0, endOffsets[queueId] - nextOffsets[queueId]);
+        }
+        return count;
+    }
+
+    private void add(TopicView topic, int queueId, long offset, ByteBuffer bytes) throws IOException {
+        int sizeBytes = bytes.remaining();
+        Messages messages =
+                messagesByOrigin.computeIfAbsent(originOf(topic, EditableMessage.parse(bytes)), id -> new Messages());
+        messages.offsetsByQueue.computeIfAbsent(queueId, id -> new OffsetSet()).add(offset, offset + 1);
+        messages.count++;
+        messages.bytes += Math.max(1, sizeBytes);
+    }
+
+    private int originOf(TopicView topic, EditableMessage message) {
+        String name = ResourceNames.isDlqTopic(topic.name())
+                ? message.property(DeadLetterProperties.ORIGIN_TOPIC, "")
+                : message.remotingProperty(RemotingProperties.RETRY_TOPIC);
+        // A client that sends a retry itself may not know its namespace.
+        return topics.topic(Namespaces.join(Namespaces.prefixOf(topic.name()), name))
+                .or(() -> topics.topic(name))
+                .map(TopicView::topicId)
+                .orElse(UNKNOWN);
+    }
+
+    private static long unreadCount(Messages messages, FinishedMessages finished) {
+        long count = 0;
+        for (Map.Entry<Integer, OffsetSet> queue : messages.offsetsByQueue.entrySet()) {
+            OffsetSet done = finished.offsets().get(queue.getKey());
+            count += queue.getValue().size()
+                    - (done == null ? 0 : queue.getValue().countShared(done));
+        }
+        return count;
+    }
+
+    private static double sum(Map<Integer, Double> weights) {
+        return weights.values().stream().mapToDouble(Double::doubleValue).sum();
+    }
+}

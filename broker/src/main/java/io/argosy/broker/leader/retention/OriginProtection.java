@@ -1,0 +1,101 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.history.MessageScanner;
+import io.argosy.broker.leader.retention.TopicBacklog.Charge;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+
+/**
+ * Gives dead letters and retries the protection of the topics that they came from (ADR 112). While such a topic has an unread message of
+ * an origin with undeletable messages, all its unread messages are undeletable, and each counts against the share of its origin.
+ * Thread-safe.
+ */
+final class OriginProtection {
+
+    private static final Map<Integer, Double> ALL_UNEXAMINED = Map.of(MessageOrigins.UNEXAMINED, 1.0);
+
+    private final ReplicatedState state;
+    private final Optional<MessageScanner> scanner;
+    private final UnaryOperator<TopicView> currentProtection;
+    private final Map<Integer, MessageOrigins> originsByTopicId = new ConcurrentHashMap<>();
+    private final Map<Integer, Map<Integer, Double>> lastFractionsByTopicId = new ConcurrentHashMap<>();
+
+    /** @param scanner empty if messages cannot be read, so that all count as unexamined */
+    OriginProtection(
+            ReplicatedState state, Optional<MessageScanner> scanner, UnaryOperator<TopicView> currentProtection) {
+        this.state = state;
+        this.scanner = scanner;
+        this.currentProtection = currentProtection;
+    }
+
+    /** Returns whether the topic holds dead letters or retries, and has no protection of its own. */
+    static boolean appliesTo(TopicView topic) {
+        return (ResourceNames.isDlqTopic(topic.name()) || ResourceNames.isRetryTopic(topic.name()))
+                && !topic.isDeleted()
+                && !TopicBacklog.hasUndeletableMessages(topic);
+    }
+
+    void retainTopics(Set<Integer> topicIds) {
+        originsByTopicId.keySet().retainAll(topicIds);
+        lastFractionsByTopicId.keySet().retainAll(topicIds);
+    }
+
+    /**
+     * Returns the topics against whose shares the unread messages count; none if the messages are deletable.
+     *
+     * @param readsMessages whether new messages are examined, which blocks on the disk. If not, they are assumed to be like the last ones
+     */
+    List<Charge> chargesOf(TopicBacklog backlog, boolean readsMessages) {
+        TopicView topic = backlog.topic();
+        if (!backlog.hasUnread()) {
+            lastFractionsByTopicId.remove(topic.topicId());
+            return List.of();
+        }
+        if (readsMessages && scanner.isPresent()) {
+            MessageOrigins origins =
+                    originsByTopicId.computeIfAbsent(topic.topicId(), id -> new MessageOrigins(scanner.get()));
+            lastFractionsByTopicId.put(topic.topicId(), origins.fractions(backlog));
+        }
+        String group = groupOf(topic.name());
+        List<Charge> charges = new ArrayList<>();
+        boolean isProtected = false;
+        for (Map.Entry<Integer, Double> part : lastFractionsByTopicId
+                .getOrDefault(topic.topicId(), ALL_UNEXAMINED)
+                .entrySet()) {
+            Optional<TopicView> origin = part.getKey() == MessageOrigins.UNEXAMINED
+                    ? protectedTopicOf(group)
+                    : state.topics().topic(part.getKey());
+            isProtected |= origin.filter(this::hasProtection).isPresent();
+            // A client can name any origin in a retry, so a topic pays only for its own consumer groups.
+            TopicView payer = origin.filter(found -> state.consumerGroups().hasProgress(group, found.topicId()))
+                    .orElse(topic);
+            charges.add(new Charge(payer, Math.round(part.getValue() * backlog.unreadBytes())));
+        }
+        return isProtected ? charges : List.of();
+    }
+
+    /** Returns the consumer group that owns a dead-letter or retry topic. */
+    static String groupOf(String topic) {
+        String prefix = ResourceNames.isDlqTopic(topic) ? ResourceNames.DEAD_LETTER_PREFIX : ResourceNames.RETRY_PREFIX;
+        return topic.substring(prefix.length());
+    }
+
+    private Optional<TopicView> protectedTopicOf(String group) {
+        return state.consumerGroups().topicIdsOf(group).stream()
+                .flatMap(topicId -> state.topics().topic(topicId).stream())
+                .filter(this::hasProtection)
+                .findFirst();
+    }
+
+    private boolean hasProtection(TopicView origin) {
+        return TopicBacklog.hasUndeletableMessages(currentProtection.apply(origin));
+    }
+}

@@ -1,0 +1,211 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
+import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.api.BatchReader.Bounds;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.transaction.TransactionFixture;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Acknowledged and aborted messages behind an unread one are not needed. The limit holds 500 messages. */
+class FinishedMessagesTest extends GatedHistoryFixture {
+
+    private final TransactionFixture transactions = new TransactionFixture(() -> leader);
+
+    private int topicWithFailingMessage(FullLogPolicy whenFull) {
+        int jobs = createTopic("jobs", whenFull);
+        store(jobs, 1);
+        change("workers", jobs, new ProgressChange.Opened(0));
+        return jobs;
+    }
+
+    @ParameterizedTest
+    @EnumSource(FullLogPolicy.class)
+    void oneRetriedMessageCostsNoUnreadMessageAndNoSend(FullLogPolicy whenFull) {
+        int ledger = createTopic("ledger", whenFull);
+        send(ledger, 45);
+        int jobs = topicWithFailingMessage(whenFull);
+        ByteBuffer failing = messages(jobs).get(0).bytes();
+
+        sendAcknowledged("workers", jobs, 600);
+        restart();
+        sendAcknowledged("workers", jobs, 200);
+
+        assertThat(messages(ledger)).hasSize(225);
+        assertThat(messages(jobs).get(0).bytes()).isEqualTo(failing);
+        assertThat(lostCount("workers")).isZero();
+    }
+
+    @Test
+    void readersByOffsetBeginAfterTheLastGap() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 500);
+
+        long start = Bounds.of(leader.queues, jobs, 0).minOffset();
+        assertThat(start).isGreaterThan(100);
+        assertThat(leader.queues.isCountedCutFrom(jobs, 0, 1)).isFalse();
+        assertThat(offsets(jobs))
+                .startsWith(0L)
+                .containsAll(LongStream.rangeClosed(start, 500).boxed().toList());
+    }
+
+    @Test
+    void manyUnreadMessagesInsideBatchesKeepTheirOffsetsAndBytes() {
+        int jobs = createTopic("jobs", REFUSE);
+        change("workers", jobs, new ProgressChange.Opened(0));
+        List<StoredMessage> failing = new ArrayList<>();
+        for (long first = 0; first < 4000; first += 20) {
+            assertThat(rejection(jobs)).isEmpty();
+            leader.commit(batch(jobs, 0, 20, 1000));
+            failing.add(messageAt(jobs, first + 7));
+            acknowledge("workers", jobs, first, 7);
+            acknowledge("workers", jobs, first + 8, 12);
+        }
+
+        Map<Long, ByteBuffer> stored =
+                messages(jobs).stream().collect(Collectors.toMap(StoredMessage::offset, StoredMessage::bytes));
+        assertThat(stored).hasSizeLessThan(2000);
+        assertThat(failing).allSatisfy(message -> assertThat(stored).containsEntry(message.offset(), message.bytes()));
+    }
+
+    private StoredMessage messageAt(int topicId, long offset) {
+        return new QueueReader(leader.messageLog, leader.topics, leader.queues)
+                .read(topicId, 0, leader.queues.locate(topicId, 0, offset, 1), 1)
+                .join()
+                .get(0);
+    }
+
+    @Test
+    void messagesStayUntilEveryConsumerGroupHasReadThem() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        change("audit", jobs, new ProgressChange.PullCommitted(1));
+        sendAcknowledged("workers", jobs, 250);
+
+        assertThat(offer(jobs, 500)).isBetween(40, 60);
+        send(createTopic("clicks", DELETE_OLDEST), 40);
+
+        assertThat(messages(jobs)).hasSize((int) leader.queues.maxOffset(jobs, 0));
+        change("audit", jobs, new ProgressChange.PullCommitted(251));
+        assertThat(rejection(jobs)).isEmpty();
+    }
+
+    @Test
+    void messagesThatAreAcknowledgedAfterTheirNeighborsWereRemovedAreRemovedToo() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        store(jobs, 250);
+        sendAcknowledged("workers", jobs, 300);
+        acknowledge("workers", jobs, 1, 250);
+
+        int ledger = createTopic("ledger", DELETE_OLDEST);
+        send(ledger, 65);
+
+        assertThat(startOffset(ledger)).isZero();
+        assertThat(offsets(jobs)).startsWith(0L);
+    }
+
+    @Test
+    void gapsDoNotHideALaterBacklogFromTheSendGate() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 1200);
+        acknowledge("workers", jobs, 0, 1);
+
+        assertThat(offer(jobs, 500)).isBetween(290, 310);
+        assertThat(lostCount("workers")).isZero();
+    }
+
+    @Test
+    void cutOfUnreadMessagesBeforeALargeGapTakesOnlyTheExcess() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        store(jobs, 249);
+        sendAcknowledged("workers", jobs, 1200);
+
+        assertThat(offer(createTopic("ledger", REFUSE), 150)).isEqualTo(150);
+
+        assertThat(lostCount("workers")).isBetween(20L, 70L);
+    }
+
+    @Test
+    void expiredConsumerGroupHasItsRemovedMessagesCounted() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        change("absent", jobs, new ProgressChange.Opened(0));
+        expiredGroups.add("absent");
+        sendAcknowledged("workers", jobs, 500);
+
+        assertThat(offsets(jobs)).startsWith(0L);
+        assertThat(lostCount("workers")).isZero();
+        assertThat(lostCount("absent"))
+                .isGreaterThanOrEqualTo(501 - offsets(jobs).size());
+        assertThat(leader.groupTable.lastLossMillis("absent", jobs)).isPositive();
+    }
+
+    @Test
+    void offsetResetMakesTheMessagesNeededAgain() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 100);
+        TopicBacklog before = backlog(jobs);
+        sendAcknowledged("workers", jobs, 1);
+        assertThat(backlog(jobs).confirms(before)).isTrue();
+
+        change("workers", jobs, new ProgressChange.OffsetReset(0, 1));
+
+        assertThat(backlog(jobs).confirms(before)).isFalse();
+        send(createTopic("clicks", DELETE_OLDEST), 80);
+        assertThat(messages(jobs)).hasSize(102);
+    }
+
+    @Test
+    void abortedTransactionsBlockNoSendAndCostNoUnreadRecord() {
+        int payments = createTopic("payments", REFUSE);
+        int ledger = createTopic("ledger", DELETE_OLDEST);
+        send(ledger, 45);
+        change("billing", payments, new ProgressChange.PullCommitted(0));
+        transactions.run(true, "first");
+
+        for (int i = 0; i < 100; i++) {
+            assertThat(rejection(payments)).isEmpty();
+            transactions.run(false, "a".repeat(LIMIT_BYTES / 50));
+        }
+        transactions.run(true, "last");
+
+        assertThat(startOffset(ledger)).isZero();
+        assertThat(transactions.values(0)).containsExactly("first", "last");
+        assertThat(Bounds.of(leader.queues, payments, 0).minOffset()).isZero();
+    }
+
+    @Test
+    void readMessagesOfALongRetentionStayBehindAnUnreadOneUnlessTheirTopicIsTheLargest() {
+        int ledger = createTopic("ledger", 1, Duration.ofDays(3650), REFUSE);
+        store(ledger, 1);
+        sendAcknowledged("books", ledger, 80);
+
+        send(createTopic("clicks", DELETE_OLDEST), 150);
+        assertThat(messages(ledger)).hasSize(81);
+
+        sendAcknowledged("books", ledger, 400);
+        assertThat(offsets(ledger)).startsWith(0L).hasSizeBetween(150, 220);
+    }
+
+    @Test
+    void level22CountsAllMessagesBehindAnUnreadOne() {
+        leader.startAtLevel(22);
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 280);
+
+        assertThat(offer(jobs, 100)).isLessThan(30);
+        assertThat(leader.queues.hasGaps(jobs)).isFalse();
+    }
+}

@@ -1,0 +1,195 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
+import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.DeleteTopicProgress;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.wire.name.DeadLetterProperties;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Dead letters, retries, absent consumer groups and long retention periods in a full storage. The limit holds 500 messages. */
+class NeededMessagesTest extends GatedHistoryFixture {
+
+    private static final String DEAD_LETTERS = "%DLQ%payers";
+    private static final String RETRIES = "%RETRY%payers";
+
+    /** Sends messages to the origin. The consumer group moves each to its dead-letter or retry topic, which must accept it. */
+    private int fail(int origin, int holder, int messagesMax) {
+        int moved = 0;
+        for (; moved < messagesMax && offer(origin, 1) == 1; moved++) {
+            assertThat(rejection(holder)).isEmpty();
+            storeCopy(holder, topic(origin).name());
+            acknowledge("payers", origin, leader.queues.maxOffset(origin, 0) - 1, 1);
+        }
+        return moved;
+    }
+
+    private void storeCopy(int holder, String origin) {
+        Message.Builder copy = Message.newBuilder().setBody(ByteString.copyFrom(new byte[MESSAGE_BYTES - 100]));
+        if (topic(holder).name().equals(DEAD_LETTERS)) {
+            copy.putUserProperties(DeadLetterProperties.ORIGIN_TOPIC, origin);
+        } else {
+            var property = ClassicProperty.newBuilder()
+                    .setName(RemotingProperties.RETRY_TOPIC)
+                    .setValue(origin);
+            RemotingMessageProperties.set(
+                    copy, ClassicPart.newBuilder().addProperties(property).build());
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(copy.build().toByteArray());
+        leader.commit(new PublishBatch.Builder(holder, 0, now(), PublishBatch.ClientHash.NONE, 1, bytes.remaining())
+                .add(bytes, 0, bytes.remaining(), 0)
+                .build());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {DEAD_LETTERS, RETRIES})
+    void failedMessagesOfARefuseTopicStayAndCountAgainstItsShare(String name) {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(name, DELETE_OLDEST);
+        assertThat(fail(ledger, holder, 100)).isEqualTo(100);
+        restart();
+
+        assertThat(offer(ledger, 500)).isBetween(190, 210);
+        send(createTopic("clicks", DELETE_OLDEST), 60);
+
+        assertThat(messages(holder)).hasSize(100);
+        assertThat(rejection(holder)).isEmpty();
+    }
+
+    @Test
+    void originIsRejectedUntilItsDeadLettersAreRedrivenOrDeleted() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+
+        int moved = fail(ledger, holder, 500);
+
+        assertThat(moved).isBetween(290, 315);
+        assertThat(messages(holder)).hasSize(moved);
+        assertThat(rejection(ledger).orElseThrow())
+                .contains("topic ledger", "dead letters", "argosy dlq redrive payers", "argosy topic truncate");
+        truncate(holder, 0, 100);
+        assertThat(rejection(ledger)).isEmpty();
+    }
+
+    @Test
+    void deadLettersOfADeleteOldestTopicBlockNoTopicOfTheSameConsumerGroup() {
+        int ledger = createTopic("ledger", REFUSE);
+        int clicks = createTopic("clicks", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        change("payers", ledger, new ProgressChange.Opened(0));
+
+        assertThat(fail(clicks, holder, 600)).isEqualTo(600);
+
+        assertThat(startOffset(holder)).isPositive();
+        assertThat(offer(ledger, 250)).isEqualTo(250);
+    }
+
+    @Test
+    void deadLettersBehindAProtectedOneCountAgainstTheirOwnOrigin() {
+        int ledger = createTopic("ledger", REFUSE);
+        int clicks = createTopic("clicks", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        assertThat(fail(ledger, holder, 1)).isOne();
+
+        assertThat(fail(clicks, holder, 600)).isBetween(280, 315);
+
+        assertThat(startOffset(holder)).isZero();
+        assertThat(offer(ledger, 50)).isEqualTo(50);
+        acknowledge("%REDRIVE%payers", holder, 0, 1);
+        assertThat(rejection(clicks)).isEmpty();
+    }
+
+    @Test
+    void deadLettersStayProtectedAfterTheirConsumerGroupIsDeleted() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        assertThat(fail(ledger, holder, 250)).isEqualTo(250);
+        leader.commit(new DeleteConsumerGroup(now(), "payers", 1, 0));
+        truncate(ledger, 0, 250);
+
+        send(createTopic("clicks", DELETE_OLDEST), 80);
+
+        assertThat(messages(holder)).hasSize(250);
+    }
+
+    @Test
+    void retriesThatNameATopicWhichTheConsumerGroupDoesNotReadCannotFillItsShare() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(RETRIES, DELETE_OLDEST);
+
+        for (int i = 0; i < 400 && rejection(holder).isEmpty(); i++) {
+            storeCopy(holder, "ledger");
+        }
+
+        assertThat(rejection(holder)).isPresent();
+        assertThat(offer(ledger, 50)).isEqualTo(50);
+    }
+
+    @Test
+    void absenceNeverEndsTheProtectionOfARefuseTopic() {
+        int shared = createTopic("shared", REFUSE);
+        change("audit", shared, new ProgressChange.PullCommitted(0));
+        expiredGroups.add("audit");
+        sendAcknowledged("search", shared, 250);
+
+        send(createTopic("clicks", DELETE_OLDEST), 80);
+
+        assertThat(startOffset(shared)).isZero();
+        assertThat(offer(shared, 500)).isLessThan(60);
+        assertThat(rejection(shared).orElseThrow()).contains("group audit", "argosy group forget audit shared");
+        leader.commit(new DeleteTopicProgress(now(), "audit", shared));
+        assertThat(rejection(shared)).isEmpty();
+    }
+
+    @Test
+    void expiryEndsTheProtectionOfOtherTopicsAndTheLossesAreCounted() {
+        int shared = createTopic("shared", DELETE_OLDEST);
+        change("audit", shared, new ProgressChange.PullCommitted(0));
+        expiredGroups.add("audit");
+        sendAcknowledged("search", shared, 100);
+
+        send(createTopic("clicks", DELETE_OLDEST), 80);
+
+        assertThat(startOffset(shared)).isEqualTo(100);
+        assertThat(lostCount("audit")).isEqualTo(100);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 11, 3650})
+    void floodLeavesASmallReadLedgerIfItsRetentionExceedsTenDays(int days) {
+        int ledger = createTopic("ledger", 1, Duration.ofDays(days));
+        sendAcknowledged("books", ledger, 80);
+
+        send(createTopic("clicks", DELETE_OLDEST), 200);
+
+        assertThat(messages(ledger)).hasSize(days > 10 ? 80 : 0);
+    }
+
+    @Test
+    void largestTopicWithALongRetentionLosesItsReadMessagesFirstAndAcceptsAllSends() {
+        int clicks = createTopic("clicks", DELETE_OLDEST);
+        send(clicks, 20);
+        int ledger = createTopic("ledger", 1, Duration.ofDays(3650), REFUSE);
+
+        sendAcknowledged("books", ledger, 600);
+        assertThat(offer(ledger, 200)).isEqualTo(200);
+
+        assertThat(startOffset(clicks)).isZero();
+        assertThat(startOffset(ledger)).isBetween(500L, 600L);
+        assertThat(lostCount("books")).isZero();
+    }
+}
