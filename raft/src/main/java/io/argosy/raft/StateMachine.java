@@ -34,10 +34,9 @@ public interface StateMachine {
     }
 
     /**
-     * Returns whether this command must be applied before the log can be trimmed. Such a command is accepted even when
+     * Returns whether a trim of the log can depend on this command. Such a command is accepted even when
      * the log has reached {@link RaftConfig.StorageConfig#maxBytes}, because the log could otherwise never shrink. The
-     * disk must still have space for it. The log exceeds its limit by at most two segments plus one entry. May be
-     * called from any thread.
+     * disk must still have space for it. May be called from any thread.
      */
     default boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
         return false;

@@ -93,8 +93,8 @@ final class RaftLogWriter implements SteppedWorker {
 
     private final AtomicLong writableBytes = new AtomicLong();
     /**
-     * How many bytes a command that frees disk space may write beyond the normal limit, {@code writableBytes}. Without
-     * this allowance, a full log would reject the very command that trims the log.
+     * How many bytes a command that frees disk space may write beyond the normal limit, {@code writableBytes}. Only
+     * the disk limits such a command, because a log can be far above a limit that was lowered.
      */
     private volatile long extraBytesForCleanupCommands;
 
@@ -625,8 +625,7 @@ final class RaftLogWriter implements SteppedWorker {
         raftLog.limitSpareSegments(logSizeLimitBytes - logBytes - sharedFiles.sizeBytes());
         long writable = Math.min(logSizeLimitBytes - logBytes, free - diskHeadroomBytes);
         writableBytes.set(writable);
-        extraBytesForCleanupCommands = Math.min(
-                2 * config.storage().segmentBytes() + LogEntry.PAYLOAD_BYTES_MAX, free - diskHeadroomBytes - writable);
+        extraBytesForCleanupCommands = free - diskHeadroomBytes - writable;
     }
 
     private void disk(DiskAction action) {

@@ -398,12 +398,15 @@ class RaftServerTest {
     }
 
     @Test
-    void spaceReclaimingCommandsMayExceedTheLogSizeLimitByABoundedAmount() throws IOException {
+    void onlyTheDiskLimitsSpaceReclaimingCommands() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
+        disk.setQuota(36 << 20);
         try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
+                .withDisk(1, disk)
                 .bootstrapped()) {
             RaftServer leader = replicas.leaderNode();
-            ByteBuffer makesRoom = ByteBuffer.allocate(3 << 20).put(0, (byte) 1);
+            ByteBuffer makesRoom = ByteBuffer.allocate(12 << 20).put(0, (byte) 1);
 
             assertThat(Replicas.propose(leader, ByteBuffer.allocate(3 << 20)).join())
                     .isInstanceOf(ProposeResult.Busy.class);
