@@ -26,6 +26,7 @@ x-settings: &settings
   ARGOSY_CLIENT_HOST: ${ARGOSY_LISTEN:-127.0.0.1}
   # ARGOSY_CLIENT_OPEN_TO: this-machine    # with 0.0.0.0: clients on other machines need a user
   ARGOSY_PEER_TLS: required
+  ARGOSY_RAFT_REPLICAS_PER_DISK: 3    # the three volumes divide the free space of one disk
   ARGOSY_REPLICAS: "\
     1.client=${ARGOSY_HOST:-127.0.0.1}:10911,1.peer=127.0.0.1:10912,1.admin=127.0.0.1:10913,\
     2.client=${ARGOSY_HOST:-127.0.0.1}:10921,2.peer=127.0.0.1:10922,2.admin=127.0.0.1:10923,\

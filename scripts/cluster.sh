@@ -339,6 +339,22 @@ class_path_of() {
   echo "$install_dir/lib/*${CHAOS_CLASSES:+:$CHAOS_CLASSES}"
 }
 
+# replica_count DIR: prints the number of current replicas of the broker group in DIR.
+replica_count() { (cluster_added='' cluster_removed='' && . "$1/cluster.env" && replicas | wc -l); }
+
+# Prints the number of replicas that divide the disk: those of this broker group, and of the others in their default directories.
+replicas_per_disk() {
+  local other count
+  count=$(replicas | wc -l)
+  for other in "$namesrv_dir" "$namesrv_dir"-*; do
+    if [ "$other" = "$dir" ] || [ ! -f "$other/cluster.env" ]; then continue; fi
+    if [ "$other" = "$namesrv_dir" ] || [ "$(topology_setting "$other" cluster_beside)" = "$namesrv_dir" ]; then
+      count=$((count + $(replica_count "$other")))
+    fi
+  done
+  echo "$count"
+}
+
 # launch_server NAME: starts the server in the background and returns immediately.
 launch_server() {
   local name=$1 kind=${1%%-*} archive
@@ -348,11 +364,15 @@ launch_server() {
   mkdir -p "$dir/logs"
   # This marker lets a test run wipe the cluster. A user who starts the cluster takes it over, so the marker is removed.
   [ -n "${ARGOSY_OWN_CLUSTER:-}" ] || rm -f "$dir/own-cluster"
-  # Replica N of every broker group reports machine N. Older releases would reject the key in their file.
-  local machine=ARGOSY_MACHINE=${ARGOSY_MACHINE:-${name#broker-}}
-  ! grep -qs '^machine:' "$dir/$name.yaml" || machine=--
+  # Older releases would reject these keys in their file. A variable takes precedence, so it is omitted if the file has the key.
+  local defaults=()
+  # Replica N of every broker group reports machine N.
+  grep -qs '^machine:' "$dir/$name.yaml" || defaults+=("ARGOSY_MACHINE=${ARGOSY_MACHINE:-${name#broker-}}")
+  if [ "$kind" = broker ] && ! grep -qs '^[^#]*replicasPerDisk *:' "$dir/$name.yaml"; then
+    defaults+=("ARGOSY_RAFT_REPLICAS_PER_DISK=${ARGOSY_RAFT_REPLICAS_PER_DISK:-$(replicas_per_disk)}")
+  fi
   # shellcheck disable=SC2046,SC2086
-  env "$machine" setsid "$java" $(jvm_flags "$kind") ${archive:+"$archive"} \
+  env ${defaults[@]+"${defaults[@]}"} setsid "$java" $(jvm_flags "$kind") ${archive:+"$archive"} \
     ${ARGOSY_JAVA_OPTS:-} -cp "$(class_path_of "$name")" "$(main_class_of "$name")" \
     --config "$dir/$name.yaml" >>"$dir/logs/$name.log" 2>&1 </dev/null &
   local pid=$!

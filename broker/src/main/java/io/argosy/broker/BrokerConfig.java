@@ -95,10 +95,20 @@ public record BrokerConfig(
     /** The listen addresses. Port 0 selects any free port. */
     public record Listen(HostPort client, HostPort peer, HostPort admin, HostPort ops) {}
 
-    /** The parts of {@link RaftConfig} that the broker configuration sets. */
-    public record Raft(ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage) {
+    /**
+     * The parts of {@link RaftConfig} that the broker configuration sets.
+     *
+     * @param replicasPerDisk the number of replicas that divide the free space of this replica's disk
+     */
+    public record Raft(
+            ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage, int replicasPerDisk) {
         public static final Raft DEFAULT = new Raft(
                 ElectionTiming.DEFAULT, RaftConfig.ReplicationLimits.DEFAULT, RaftConfig.StorageConfig.DEFAULT);
+
+        /** Creates the settings of a replica that has its own disk. */
+        public Raft(ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage) {
+            this(timing, limits, storage, 1);
+        }
     }
 
     /**
@@ -245,7 +255,7 @@ public record BrokerConfig(
             existing = Objects.requireNonNull(existing.getParent());
         }
         // An unknown size is 0, which caps nothing.
-        long diskBytes = existing.toFile().getTotalSpace();
+        long diskBytes = existing.toFile().getTotalSpace() / raft.replicasPerDisk();
         RaftConfig.StorageConfig wanted = raft.storage();
         return new RaftConfig.StorageConfig(
                 wanted.flush(),

@@ -233,7 +233,14 @@ final class BrokerConfigKeys {
             "Maximum size of the log and the history files together."
                     + " If the retained messages exceed 75% of it, read messages are deleted first, and unread ones last;"
                     + " see docs/concepts/retention.md. 0 means the current size"
-                    + " plus 90% of the free disk space. The value that a majority of the replicas can hold applies");
+                    + " plus 90% of the free disk space. The value that a majority of the replicas can hold applies."
+                    + " A lower value that would delete unread messages applies after an hour");
+    static final ConfigKey<Integer> REPLICAS_PER_DISK = ConfigKey.of(
+            "raft.replicasPerDisk",
+            ConfigValueType.integer(1, 1000),
+            1,
+            "Number of replicas whose data directories are on this replica's disk. Each of them counts only its part"
+                    + " of the free disk space");
 
     static final ConfigKey<Boolean> TOPIC_AUTO_CREATE = ConfigKey.of(
             "topic.autoCreate",
@@ -378,6 +385,7 @@ final class BrokerConfigKeys {
             SCRUB_RATE,
             SEGMENT_SIZE,
             RAFT_MAX_BYTES,
+            REPLICAS_PER_DISK,
             TOPIC_AUTO_CREATE,
             TOPIC_QUEUES,
             TOPIC_GROUPS,
@@ -447,7 +455,7 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_KAFKA),
                         c.get(CLIENT_KAFKA_LOCAL_ADMIN),
                         c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
-                        new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),
+                        new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c), c.get(REPLICAS_PER_DISK)),
                         new TopicDefaults(
                                 new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)),
                                 c.get(TOPIC_RETENTION),

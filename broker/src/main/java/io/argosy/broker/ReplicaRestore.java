@@ -91,7 +91,7 @@ public final class ReplicaRestore implements AutoCloseable {
                                     disk, context.raftConfig, config.memory().stateBytes()),
                             new LogSizeLimit(
                                     config.raft().storage().maxBytes(),
-                                    LogCapacity.fromFreeDiskSpace(disk, config.dataDir())),
+                                    LogCapacity.fromFreeDiskSpace(disk, config.dataDir(), config.raft().replicasPerDisk())),
                             context.secret,
                             adminAddresses,
                             lifecycle.add("peers", new GrpcRestorePeers(others, context.prover, context.nanoClock)),

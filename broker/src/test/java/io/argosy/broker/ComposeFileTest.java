@@ -38,6 +38,13 @@ final class ComposeFileTest {
         });
     }
 
+    @Test
+    void replicasDivideTheDiskOfTheirVolumes() throws IOException {
+        assertThat(replicas(services("127.0.0.1", "127.0.0.1")))
+                .extracting(config -> config.raft().replicasPerDisk())
+                .containsExactly(3, 3, 3);
+    }
+
     /** Access control is off at first. */
     @Test
     void remoteAccessIsOffByDefault() throws IOException {

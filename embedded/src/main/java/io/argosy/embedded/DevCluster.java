@@ -70,13 +70,13 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
             this.segmentBytes = segmentBytes;
         }
 
-        BrokerConfig.Raft raftConfig(int replicas) {
+        BrokerConfig.Raft raftConfig(int replicas, int replicasPerDisk) {
             return new BrokerConfig.Raft(
                     this == TESTS
                             ? RaftConfig.ElectionTiming.withLongTestTimeouts(replicas)
                             : RaftConfig.ElectionTiming.DEFAULT,
                     REPLICATION_LIMITS,
-                    new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()));
+                    new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()), replicasPerDisk);
         }
     }
 
@@ -266,6 +266,8 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
             int group, Path root, Path secretFile, DevPorts ports, Hosts hosts, Purpose purpose) {
         Path directory = group == 1 ? root : root.resolve(brokerGroupName(group));
         DevPorts own = ports.ofGroup(group);
+        // Each broker group after the first has one replica.
+        int replicasPerDisk = ports.replicas().size() + ports.groups() - 1;
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>();
         own.addresses()
                 .forEach((replica, addresses) -> advertised.put(
@@ -291,7 +293,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             secretFile.resolveSibling("backup"),
                             BACKUP_INTERVAL,
                             BackupConfig.DEFAULT.checkpointInterval()))
-                    .withRaft(purpose.raftConfig(advertised.size()))
+                    .withRaft(purpose.raftConfig(advertised.size(), replicasPerDisk))
                     .withListen(new BrokerConfig.Listen(
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));
             configs.add(config);

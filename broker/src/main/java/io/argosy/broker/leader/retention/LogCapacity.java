@@ -46,11 +46,15 @@ public interface LogCapacity {
         };
     }
 
-    /** Returns a capacity that equals the log's current size plus 90% of the free disk space. */
-    static LogCapacity fromFreeDiskSpace(Disk disk, Path directory) {
+    /**
+     * Returns a capacity that equals the log's current size plus 90% of its part of the free disk space.
+     *
+     * @param replicasPerDisk the number of replicas that divide the free space
+     */
+    static LogCapacity fromFreeDiskSpace(Disk disk, Path directory, int replicasPerDisk) {
         return (logBytes, spareBytes) -> {
             try {
-                return logBytes + (long) (FREE_DISK_RATIO * (disk.usableBytes(directory) + spareBytes));
+                return logBytes + (long) (FREE_DISK_RATIO * ((double) disk.usableBytes(directory) / replicasPerDisk + spareBytes));
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot determine the free space of " + directory, e);
             }

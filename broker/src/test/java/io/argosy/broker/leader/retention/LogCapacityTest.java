@@ -9,17 +9,29 @@ import org.junit.jupiter.api.Test;
 
 class LogCapacityTest {
 
-    /** Their space comes back by itself; if it did not count, one trim would ask for the next. */
-    @Test
-    void trimmedSegmentFilesCountAsFreeSpace() {
-        LogCapacity capacity = LogCapacity.fromFreeDiskSpace(
+    private static LogCapacity capacityOf(long freeBytes, int replicasPerDisk) {
+        return LogCapacity.fromFreeDiskSpace(
                 new ForwardingDisk(new FileSystemDisk()) {
                     @Override
                     public long usableBytes(Path directory) {
-                        return 100;
+                        return freeBytes;
                     }
                 },
-                Path.of("/log"));
+                Path.of("/log"),
+                replicasPerDisk);
+    }
+
+    /** A limit that falls as the other replicas write would reject sends for its grace period. */
+    @Test
+    void replicasOnOneDiskKeepTheirCapacityWhileAllOfThemGrow() {
+        assertThat(capacityOf(3000, 3).logBytesMax(0, 0)).isEqualTo(900);
+        assertThat(capacityOf(3000 - 3 * 800, 3).logBytesMax(800, 0)).isEqualTo(980);
+    }
+
+    /** Their space comes back by itself; if it did not count, one trim would ask for the next. */
+    @Test
+    void trimmedSegmentFilesCountAsFreeSpace() {
+        LogCapacity capacity = capacityOf(100, 1);
 
         assertThat(capacity.logBytesMax(1000, 0)).isEqualTo(1090);
         assertThat(capacity.logBytesMax(600, 400)).isEqualTo(1050);
