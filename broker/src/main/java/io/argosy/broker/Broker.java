@@ -128,7 +128,12 @@ public final class Broker implements AutoCloseable {
         registerMetrics(replica, leader);
         RegistrationWiring registration = new RegistrationWiring(replica, leader, listenerWiring, lifecycle);
         AdminListener admin = listenerWiring.openAdminPort(
-                transactionChecks, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
+                transactionChecks,
+                registration,
+                raft,
+                new ConfigReloader(source, replica, raft, leader.spaceMonitor()),
+                lifecycle);
+        leader.retention().setMaxBytesListener(raft::setLogSizeLimit);
         maintenance = startMaintenance(replica, leader, listenerWiring, admin, lifecycle);
         registration.start();
         listenerWiring.openClientPort(lifecycle);
@@ -162,6 +167,11 @@ public final class Broker implements AutoCloseable {
     /** Returns the components that serve requests while this replica is the Raft leader. Only tests use this method. */
     LeaderWiring leader() {
         return leader;
+    }
+
+    /** Returns the Raft node without its proxy. Only tests use this method. */
+    RaftServer raftServer() {
+        return raft;
     }
 
     private static void registerMetrics(ReplicaWiring replica, LeaderWiring leader) {

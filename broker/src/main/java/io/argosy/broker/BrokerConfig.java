@@ -101,7 +101,10 @@ public record BrokerConfig(
      * @param replicasPerDisk the number of replicas that divide the free space of this replica's disk
      */
     public record Raft(
-            ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage, int replicasPerDisk) {
+            ElectionTiming timing,
+            RaftConfig.ReplicationLimits limits,
+            RaftConfig.StorageConfig storage,
+            int replicasPerDisk) {
         public static final Raft DEFAULT = new Raft(
                 ElectionTiming.DEFAULT, RaftConfig.ReplicationLimits.DEFAULT, RaftConfig.StorageConfig.DEFAULT);
 

@@ -51,7 +51,9 @@ final class BrokerDataDirectory {
         BrokerConfig config = context.config;
         this.disk = disk;
         restoreInfo = readCompletedRestoreInfo(config, disk);
-        logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), fromFreeDiskSpace(disk, config.dataDir(), config.raft().replicasPerDisk()));
+        logLimit = new LogSizeLimit(
+                config.raft().storage().maxBytes(),
+                fromFreeDiskSpace(disk, config.dataDir(), config.raft().replicasPerDisk()));
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
         lifecycle.onStop("store", storeHolder);

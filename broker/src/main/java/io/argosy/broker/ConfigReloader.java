@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
 import io.argosy.broker.leader.retention.LogSizeLimit;
+import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.state.history.LocalHistory;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -20,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads the configuration at runtime. A change of {@code raft.maxBytes} takes effect immediately. Other changed keys
- * are reported as needing a restart.
+ * Reloads the configuration at runtime. A change of {@code raft.maxBytes} is passed to retention, which decides when
+ * it applies. Other changed keys are reported as needing a restart.
  */
 final class ConfigReloader {
 
@@ -41,6 +42,7 @@ final class ConfigReloader {
     private final LogSizeLimit limit;
     private final RaftServer raft;
     private final LocalHistory history;
+    private final SpaceMonitor space;
     private final long segmentBytes;
 
     /**
@@ -48,7 +50,8 @@ final class ConfigReloader {
      *
      * @param source the configuration source; empty for an embedded broker
      */
-    ConfigReloader(Optional<ConfigSource> source, ReplicaWiring replica, RaftServer raft) {
+    ConfigReloader(Optional<ConfigSource> source, ReplicaWiring replica, RaftServer raft, SpaceMonitor space) {
+        this.space = space;
         this.source = source;
         this.limit = replica.directory.logLimit;
         this.raft = raft;
@@ -61,7 +64,7 @@ final class ConfigReloader {
         return source.map(ConfigSource::startupConfig);
     }
 
-    /** Synchronized so that the Raft node and retention cannot end up with different {@code raft.maxBytes}. */
+    /** Synchronized so that the warning refers to the {@code raft.maxBytes} that is replaced. */
     synchronized ReloadResponse reload(boolean mayDelete) {
         if (source.isEmpty()) {
             return rejection("this broker is embedded in another program, such as 'argosy dev', and has no"
@@ -84,7 +87,7 @@ final class ConfigReloader {
         long maxBytes = now.get(BrokerConfigKeys.RAFT_MAX_BYTES);
         if (maxBytes != limit.maxBytes()) {
             boolean atOnce = fitsSegmentSize(maxBytes);
-            Optional<String> loss = atOnce && !mayDelete ? dataLossWarning(maxBytes) : Optional.empty();
+            Optional<String> loss = mayDelete ? Optional.empty() : dataLossWarning(maxBytes);
             if (loss.isPresent()) {
                 return response.setWouldDelete(loss.get()).build();
             }
@@ -92,7 +95,6 @@ final class ConfigReloader {
                     .setNeedsRestart(!atOnce));
             if (atOnce) {
                 log.info("configuration reloaded raft.maxBytes={} before={}", maxBytes, limit.maxBytes());
-                raft.setLogSizeLimit(maxBytes);
                 limit.set(maxBytes);
             }
         }
@@ -112,14 +114,22 @@ final class ConfigReloader {
         RaftStatus status = raft.status();
         long usedBytes = status.logBytes() + history.sizeBytes();
         long room = limit.capacityWith(maxBytes).logBytesMax(usedBytes, status.spareSegmentBytes());
+        if (room >= limit.logBytesMax(usedBytes, status.spareSegmentBytes())) {
+            return Optional.empty();
+        }
+        String setting =
+                "raft.maxBytes " + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(maxBytes);
+        Optional<String> harm = space.warningForLimit(room);
+        if (harm.isPresent()) {
+            return Optional.of("with " + setting + ", " + harm.get());
+        }
         long kept = (long) (THRESHOLDS.reclaim() * room);
-        return usedBytes >= kept && room < limit.logBytesMax(usedBytes, status.spareSegmentBytes())
-                ? Optional.of(
-                        "the log and the history files have " + usedBytes + " bytes and would keep less than " + kept
-                                + " with raft.maxBytes "
-                                + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(maxBytes)
-                                + ": the oldest messages would be deleted, even if unread")
-                : Optional.empty();
+        if (usedBytes < kept) {
+            return Optional.empty();
+        }
+        return Optional.of("the log and the history files have " + usedBytes + " bytes and would keep less than " + kept
+                + " with " + setting + ": the oldest messages would be deleted"
+                + (space.lastLimits().hasHistoryFiles() ? " if they have been read" : ", even if unread"));
     }
 
     private static <T> Optional<ReloadedKey.Builder> changeOf(

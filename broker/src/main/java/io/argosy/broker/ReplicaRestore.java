@@ -91,7 +91,10 @@ public final class ReplicaRestore implements AutoCloseable {
                                     disk, context.raftConfig, config.memory().stateBytes()),
                             new LogSizeLimit(
                                     config.raft().storage().maxBytes(),
-                                    LogCapacity.fromFreeDiskSpace(disk, config.dataDir(), config.raft().replicasPerDisk())),
+                                    LogCapacity.fromFreeDiskSpace(
+                                            disk,
+                                            config.dataDir(),
+                                            config.raft().replicasPerDisk())),
                             context.secret,
                             adminAddresses,
                             lifecycle.add("peers", new GrpcRestorePeers(others, context.prover, context.nanoClock)),

@@ -35,8 +35,8 @@ final class FileConfiguredBroker implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     final Namesrv namesrv;
-    final Broker broker;
     final ClusterSecret secret;
+    Broker broker;
 
     private final Path directory;
     private final boolean ownsNamesrv;
@@ -57,15 +57,7 @@ final class FileConfiguredBroker implements AutoCloseable {
         secret = ClusterSecret.load(secretFile);
         namesrv = first.isPresent() ? first.get().namesrv : Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile));
         writeConfig(keys);
-        ResolvedConfig config = readConfig();
-        broker = Broker.start(
-                BrokerConfigKeys.configOf(config),
-                new ConfigReloader.ConfigSource(config, this::readConfig),
-                new FileSystemDisk(),
-                InstantSource.system(),
-                (exitCode, cause) -> {
-                    throw new AssertionError("the replica halted", cause);
-                });
+        broker = startBroker();
         broker.node().bootstrap().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         await().atMost(TIMEOUT)
                 .until(() -> broker.isAtLatestFeatureLevel()
@@ -78,6 +70,24 @@ final class FileConfiguredBroker implements AutoCloseable {
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName(ClientRequests.TOPIC.getName())
                         .build());
+    }
+
+    private Broker startBroker() {
+        ResolvedConfig config = readConfig();
+        return Broker.start(
+                BrokerConfigKeys.configOf(config),
+                new ConfigReloader.ConfigSource(config, this::readConfig),
+                new FileSystemDisk(),
+                InstantSource.system(),
+                (exitCode, cause) -> {
+                    throw new AssertionError("the replica halted", cause);
+                });
+    }
+
+    /** Restarts the broker with the current file. The admin channel is not authenticated again. */
+    void restart() {
+        broker.close();
+        broker = startBroker();
     }
 
     /** The file has these from now on, beside its addresses. */

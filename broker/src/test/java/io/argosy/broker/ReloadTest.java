@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
@@ -20,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -71,7 +75,7 @@ final class ReloadTest {
             }
 
             server.writeConfig("raft.maxBytes: 1MiB");
-            assertThat(reload(server, false).getWouldDelete()).contains("the oldest messages would be deleted");
+            assertThat(reload(server, false).getWouldDelete()).contains("must not be deleted", "for an hour");
             assertThat(logBytesMax(server)).isEqualTo(64 << 20);
             assertThat(describeChangedKeys(reload(server, true))).containsExactly("raft.maxBytes 64MiB 1MiB");
             assertThat(logBytesMax(server)).isEqualTo(1 << 20);
@@ -88,6 +92,72 @@ final class ReloadTest {
             server.writeConfig("raft.maxBytes: 15MiB");
             assertThat(describeChangedKeys(reload(server, false))).containsExactly("raft.maxBytes 16MiB 15MiB restart");
         }
+    }
+
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void muchLowerLimitThatCutsUnreadMessagesIsConfirmedAndAppliesAnHourAfterTheRestart(@TempDir Path directory)
+            throws Exception {
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 64MiB")) {
+            sendMegabytes(server, 24);
+            await().until(() -> storedLimitBytes(server) == 64 << 20);
+            server.writeConfig("raft.maxBytes: 4MiB");
+            assertThat(reload(server, false).getWouldDelete()).contains("still needed would be deleted", "for an hour");
+
+            server.restart();
+
+            await().until(() -> server.broker.leader().retention().status().deferredLimitBytes() == 4 << 20);
+            sendMegabytes(server, 1);
+            assertThat(messageCount(server)).isGreaterThanOrEqualTo(250);
+
+            server.broker.advanceTime(Duration.ofMinutes(62));
+
+            await().until(() -> storedLimitBytes(server) == 4 << 20);
+            await().until(() -> server.broker.node().status().logBytes() < 4 << 20);
+            sendMegabytes(server, 1);
+        }
+    }
+
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void topicCanBeDeletedWhileTheLogIsFarAboveItsLimit(@TempDir Path directory) throws Exception {
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 64MiB")) {
+            sendMegabytes(server, 24);
+            ManagedChannel port = server.channel(server.broker.clientAddress());
+            await().until(() -> {
+                server.broker.raftServer().setLogSizeLimit(1);
+                return send(port) != Code.OK;
+            });
+
+            assertOk(server.adminChannel()
+                    .deleteTopic(DeleteTopicRequest.newBuilder()
+                            .setName(ClientRequests.TOPIC.getName())
+                            .build())
+                    .getStatus());
+        }
+    }
+
+    private void sendMegabytes(FileConfiguredBroker server, int megabytes) {
+        ManagedChannel port = server.channel(server.broker.clientAddress());
+        for (int i = 0; i < 10 * megabytes; i++) {
+            await().pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(5))
+                    .ignoreExceptions()
+                    .until(() -> send(port) == Code.OK);
+        }
+    }
+
+    private static long storedLimitBytes(FileConfiguredBroker server) {
+        return server.broker.leader().state().history().storageLimitBytes();
+    }
+
+    private static long messageCount(FileConfiguredBroker server) {
+        ReplicatedState state = server.broker.leader().state();
+        TopicView topic = state.topics().topic(ClientRequests.TOPIC.getName()).orElseThrow();
+        return IntStream.range(0, topic.queueCount())
+                .mapToLong(queue -> state.queues().maxOffset(topic.topicId(), queue)
+                        - state.queues().minOffset(topic.topicId(), queue))
+                .sum();
     }
 
     private static ReloadResponse reload(FileConfiguredBroker server, boolean mayDelete) {

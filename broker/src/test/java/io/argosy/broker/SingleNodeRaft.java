@@ -332,8 +332,9 @@ public final class SingleNodeRaft implements RaftNode {
     @Override
     public synchronized CompletableFuture<Optional<ByteBuffer>> readPeerFile(
             ReplicaId peer, String name, long position, int length) {
-        return CompletableFuture.completedFuture(
-                peerFiles.apply(peer, name).map(file -> file.slice((int) position, length)));
+        return CompletableFuture.completedFuture(peerFiles
+                .apply(peer, name)
+                .map(file -> file.slice((int) position, Math.min(length, file.limit() - (int) position))));
     }
 
     @Override

@@ -76,7 +76,8 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             ? RaftConfig.ElectionTiming.withLongTestTimeouts(replicas)
                             : RaftConfig.ElectionTiming.DEFAULT,
                     REPLICATION_LIMITS,
-                    new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()), replicasPerDisk);
+                    new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()),
+                    replicasPerDisk);
         }
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 final class RetentionMetricsTest {
     private static final RetentionStatus FOLLOWER =
-            new RetentionStatus(Optional.empty(), RetentionStep.IDLE, RetentionObstacle.NONE, Map.of());
+            new RetentionStatus(Optional.empty(), RetentionStep.IDLE, RetentionObstacle.NONE, Map.of(), 0);
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -61,7 +61,8 @@ final class RetentionMetricsTest {
                 Optional.of(new StorageCapacity(100, true, 100, 50, 100)),
                 RetentionStep.MOVE,
                 RetentionObstacle.DISK_SPACE,
-                Map.of("a", CompactionIssue.FAILED, "b", CompactionIssue.PAUSED, "c", CompactionIssue.OVERDUE));
+                Map.of("a", CompactionIssue.FAILED, "b", CompactionIssue.PAUSED, "c", CompactionIssue.OVERDUE),
+                0);
         assertThat(raised())
                 .containsExactlyInAnyOrder(
                         "argosy_log_capacity_bytes/",

@@ -54,7 +54,9 @@ public interface LogCapacity {
     static LogCapacity fromFreeDiskSpace(Disk disk, Path directory, int replicasPerDisk) {
         return (logBytes, spareBytes) -> {
             try {
-                return logBytes + (long) (FREE_DISK_RATIO * ((double) disk.usableBytes(directory) / replicasPerDisk + spareBytes));
+                return logBytes
+                        + (long) (FREE_DISK_RATIO
+                                * ((double) disk.usableBytes(directory) / replicasPerDisk + spareBytes));
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot determine the free space of " + directory, e);
             }

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,7 @@ public final class LogRetention {
     private final ReplicatedState state;
     private final BrokerStateMachine stateMachine;
     private final QueueIndex queues;
+    private final SpaceMonitor space;
     private final ReplicaCapacities capacities;
     private final PreTrimCopier copier;
     private final SendPacer pacer;
@@ -94,6 +96,7 @@ public final class LogRetention {
     private final InstantSource clock;
 
     private volatile Runnable checkRequester = () -> {};
+    private volatile LongConsumer maxBytesListener = bytes -> {};
     private volatile boolean running;
     private volatile boolean waitingForBackup;
     private volatile Optional<String> runFailure = Optional.empty();
@@ -133,6 +136,7 @@ public final class LogRetention {
         this.queues = state.queues();
         this.config = dependencies.config;
         this.clock = dependencies.clock;
+        this.space = dependencies.space;
         this.capacities = dependencies.space.capacities();
         this.copier = dependencies.copier;
         this.pacer = new SendPacer(clock);
@@ -144,6 +148,11 @@ public final class LogRetention {
     /** Sets the action that makes {@link #check} run soon. It must not block. */
     public void setCheckRequester(Runnable requester) {
         checkRequester = requester;
+    }
+
+    /** Sets the listener to which each check passes the {@code raft.maxBytes} in effect. It must not block. */
+    public void setMaxBytesListener(LongConsumer listener) {
+        maxBytesListener = listener;
     }
 
     /** Returns the size of the history files that this process has written as the leader. */
@@ -163,8 +172,9 @@ public final class LogRetention {
                         lastCapacity,
                         running ? historyRetention.step() : RetentionStep.IDLE,
                         obstacle(),
-                        historyRetention.compactionIssues())
-                : new RetentionStatus(lastCapacity, RetentionStep.IDLE, RetentionObstacle.NONE, Map.of());
+                        historyRetention.compactionIssues(),
+                        space.deferredLimitBytes())
+                : new RetentionStatus(lastCapacity, RetentionStep.IDLE, RetentionObstacle.NONE, Map.of(), 0);
     }
 
     private RetentionObstacle obstacle() {
@@ -217,7 +227,8 @@ public final class LogRetention {
     public void check() {
         deleteDroppedFiles();
         capacities.poll();
-        StorageCapacity capacity = capacities.measure();
+        StorageCapacity capacity = capacities.measure().capacity();
+        maxBytesListener.accept(capacity.configuredBytes());
         lastCapacity = Optional.of(capacity);
         // Read before the size, so that a deletion in between makes the next trim too small instead of too large.
         var segments = new LogSegments(messageLog.segments());

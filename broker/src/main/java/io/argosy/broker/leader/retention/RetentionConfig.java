@@ -7,7 +7,7 @@ import java.time.Duration;
  * The settings of retention.
  *
  * @param ageCheckInterval the interval between checks for expired messages while there is enough space
- * @param limitGracePeriod how long a disk must have less space before that lowers the storage limit
+ * @param limitGracePeriod the time after which less disk space or a harmful {@code raft.maxBytes} lowers the storage limit
  */
 public record RetentionConfig(LogCapacity capacity, Duration ageCheckInterval, Duration limitGracePeriod) {
     public static RetentionConfig of(LogCapacity capacity) {

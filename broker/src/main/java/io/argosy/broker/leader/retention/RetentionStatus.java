@@ -8,12 +8,14 @@ import java.util.Optional;
  *
  * @param capacity empty until the first check
  * @param compactionIssues by topic name
+ * @param deferredLimitBytes the lower storage limit that waits for the end of its grace period; 0 if there is none
  */
 public record RetentionStatus(
         Optional<StorageCapacity> capacity,
         RetentionStep step,
         RetentionObstacle obstacle,
-        Map<String, CompactionIssue> compactionIssues) {
+        Map<String, CompactionIssue> compactionIssues,
+        long deferredLimitBytes) {
 
     /** Why a pass that is due has not finished. */
     public enum CompactionIssue {

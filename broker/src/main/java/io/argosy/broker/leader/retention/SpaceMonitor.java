@@ -6,15 +6,20 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftNode;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Computes the {@link SpacePolicy} from this replica's state, and holds the latest one. Any thread may call it. Unless noted, its
  * methods may block on the disk.
  */
 public final class SpaceMonitor {
+
+    private static final Logger log = LoggerFactory.getLogger(SpaceMonitor.class);
 
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -29,6 +34,7 @@ public final class SpaceMonitor {
 
     private volatile NamespaceReserves namespaces = NamespaceReserves.NONE;
     private volatile Optional<SpacePolicy> latestPolicy = Optional.empty();
+    private volatile long deferredLimitBytes;
 
     // Used only by the thread that calls refreshIfDue.
     private boolean wasLeading;
@@ -60,7 +66,10 @@ public final class SpaceMonitor {
 
     /** Measures the limits now. */
     public StorageLimits limits() {
-        long limit = capacities.measure().limitBytes();
+        return updateLimits(capacities.measure().capacity().limitBytes());
+    }
+
+    private StorageLimits updateLimits(long limit) {
         limitBytes = limit;
         // A limit that follows the free disk space changes all the time, so the pool shrinks only after it has fallen
         // by a fifth.
@@ -85,11 +94,67 @@ public final class SpaceMonitor {
         return latestPolicy;
     }
 
-    /** Measures all topics now. A deletion must use this method. Call it only on the leader. */
+    /**
+     * Measures all topics now. A deletion must use this method. Call it only on the leader. The policy has the limit that the leader
+     * must store, which is a lower {@code raft.maxBytes} even during its grace period, if that does no harm.
+     */
     public SpacePolicy refresh() {
-        SpacePolicy policy = new SpacePolicy(limits(), backlogs.measureAll());
+        ReplicaCapacities.Measurement measured = capacities.measure();
+        StorageLimits limits = updateLimits(measured.capacity().limitBytes());
+        List<TopicBacklog> all = backlogs.measureAll();
+        SpacePolicy policy = new SpacePolicy(limits, all);
+        long targetBytes = measured.targetLimitBytes();
+        long deferredBytes = 0;
+        if (targetBytes < limits.limitBytes()) {
+            LimitReduction reduction = reductionTo(targetBytes, all);
+            Optional<String> harm = reduction.harm();
+            if (harm.isEmpty()) {
+                policy = reduction.policy();
+            } else {
+                deferredBytes = targetBytes;
+                warnOnce(targetBytes, harm.get());
+            }
+        }
+        deferredLimitBytes = deferredBytes;
         latestPolicy = Optional.of(policy).filter(any -> hasSizes());
         return policy;
+    }
+
+    private LimitReduction reductionTo(long bytes, List<TopicBacklog> all) {
+        var lowered = new StorageLimits(
+                bytes,
+                StorageLimits.poolBytesFor(bytes),
+                namespaces,
+                state.features().isOn(Feature.HISTORY_FILES));
+        return new LimitReduction(new SpacePolicy(lowered, all));
+    }
+
+    private void warnOnce(long targetBytes, String harm) {
+        if (targetBytes != deferredLimitBytes) {
+            log.warn(
+                    "a lower raft.maxBytes applies only an hour after the change, because {}. To prevent that, raise"
+                            + " raft.maxBytes and run 'argosy raft reload' for each replica limitBytes={} lowerBytes={}",
+                    harm,
+                    limitBytes,
+                    targetBytes);
+        }
+    }
+
+    /** Returns the lower limit that the last {@link #refresh} has left to the end of its grace period, or 0. Does not block. */
+    long deferredLimitBytes() {
+        return deferredLimitBytes;
+    }
+
+    /** Describes what a storage limit would do to messages that are still needed, and when; empty if it is harmless or no reduction. */
+    public Optional<String> warningForLimit(long bytes) {
+        if (bytes >= limits().limitBytes() || !state.features().isOn(Feature.HISTORY_FILES)) {
+            return Optional.empty();
+        }
+        String time = state.features().isOn(Feature.STORAGE_LIMIT)
+                ? ". The current limit stays for an hour after most replicas have the lower one; raise raft.maxBytes"
+                        + " within that hour to undo the change"
+                : ". Below feature level 22, the lower limit has no grace period";
+        return reductionTo(bytes, backlogs.measureAll()).harm().map(harm -> harm + time);
     }
 
     /** Returns the policy for display, on any replica. It uses {@link TopicBacklogs#recentBacklogs}. */

@@ -9,7 +9,8 @@ import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
  * @param isLimitKnown false until enough voters have reported for the first limit. Meanwhile it is this replica's own capacity
  * @param usableBytes the part of the limit that a majority can hold now, so that sends can be committed
  * @param ownBytes what this replica can hold now
- * @param configuredBytes this replica's {@code raft.maxBytes}; {@link Long#MAX_VALUE} without one
+ * @param configuredBytes this replica's {@code raft.maxBytes}, or the stored limit during the grace period of a lower one;
+ *     {@link Long#MAX_VALUE} without one
  */
 public record StorageCapacity(
         long limitBytes, boolean isLimitKnown, long usableBytes, long ownBytes, long configuredBytes) {

@@ -38,6 +38,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerStateMachine.class);
 
+    /** The commands that only the disk limits (docs/adr/0114). None of them stores a new message. */
     private static final Set<Byte> SPACE_FREEING_CODES = Stream.of(
                     Command.Kind.TRIM_LOG,
                     Command.Kind.KEEP,
@@ -47,7 +48,21 @@ public final class BrokerStateMachine implements StateMachine {
                     Command.Kind.ADD_FILE,
                     Command.Kind.COMMIT_FILES,
                     Command.Kind.DROP_FILE,
-                    Command.Kind.STORAGE_LIMIT)
+                    Command.Kind.STORAGE_LIMIT,
+                    // A deletion can wait for the backup, and for the end of a transaction.
+                    Command.Kind.BACKUP_PROGRESS,
+                    Command.Kind.CONFIGURE_BACKUP,
+                    Command.Kind.PRODUCER_TRANSACTION,
+                    Command.Kind.BRANCH,
+                    // An operator's deletions and shorter retention periods, and their audit events.
+                    Command.Kind.DELETE_TOPIC,
+                    Command.Kind.DELETED_TOPIC,
+                    Command.Kind.DELETE_GROUP,
+                    Command.Kind.DELETED_GROUP,
+                    Command.Kind.FORGET_TOPIC,
+                    Command.Kind.WITHDRAW,
+                    Command.Kind.CONFIGURE,
+                    Command.Kind.NOTE_CHANGE)
             .map(Command.Kind::code)
             .collect(Collectors.toUnmodifiableSet());
 
@@ -182,7 +197,8 @@ public final class BrokerStateMachine implements StateMachine {
      */
     @Override
     public boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
-        return payload.hasRemaining() && (SPACE_FREEING_CODES.contains(payload.get(payload.position())) || ConfigureTopic.isCopy(payload));
+        return payload.hasRemaining()
+                && (SPACE_FREEING_CODES.contains(payload.get(payload.position())) || ConfigureTopic.isCopy(payload));
     }
 
     private void onDiskFull(NoSpaceException failure) {

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,18 @@ class StorageLimitTest extends HistoryFixture {
                 ByteBuffer.allocate(16).putLong(currentBytes).putLong(peakBytes).flip());
     }
 
+    /** Reports a replica that has lowered its {@code raft.maxBytes} to half. */
+    private void reportLowered(int id, boolean isInGracePeriod) {
+        long bytes = isInGracePeriod ? LIMIT_BYTES : HALF;
+        reports.put(
+                new ReplicaId(id),
+                ByteBuffer.allocate(24)
+                        .putLong(bytes)
+                        .putLong(HALF)
+                        .putLong(bytes)
+                        .flip());
+    }
+
     private void assertLimitAfter(int minutes, long bytes) {
         settle();
         settleAfter(Duration.ofMinutes(minutes));
@@ -92,9 +105,125 @@ class StorageLimitTest extends HistoryFixture {
     }
 
     @Test
-    void configuredLimitAppliesAtOnce() {
-        assertLimitAfter(0, LIMIT_BYTES);
+    void lowerSettingThatCutsOnlyReadMessagesAppliesAtOnce() {
+        consumeUpTo(ledger, 200);
+        assertLimitAfter(120, LIMIT_BYTES);
         maxBytes.set(HALF);
+
+        assertLimitAfter(0, HALF);
+        assertThat(startOffset(ledger)).isLessThanOrEqualTo(200);
+        assertThat(retention.gate().rejectionReason()).isEmpty();
+        assertThat(retention.status().deferredLimitBytes()).isZero();
+    }
+
+    @Test
+    void lowerSettingThatCutsUnreadMessagesAppliesAfterAnHourInWhichSendsContinue() {
+        AtomicLong logLimitBytes = new AtomicLong();
+        retention.setMaxBytesListener(logLimitBytes::set);
+        assertLimitAfter(120, LIMIT_BYTES);
+        maxBytes.set(HALF);
+
+        assertLimitAfter(58, LIMIT_BYTES);
+        send(ledger, 5);
+        assertThat(logLimitBytes).hasValue(LIMIT_BYTES);
+        assertThat(retention.status().deferredLimitBytes()).isEqualTo(HALF);
+
+        assertLimitAfter(4, HALF);
+        assertThat(logLimitBytes).hasValue(HALF);
+        assertThat(retention.status().deferredLimitBytes()).isZero();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
+    }
+
+    @Test
+    void lowerSettingAtARestartGetsTheHourToo() {
+        assertLimitAfter(120, LIMIT_BYTES);
+        restart();
+        maxBytes.set(HALF);
+        startRetention();
+
+        assertLimitAfter(58, LIMIT_BYTES);
+        assertThat(retention.gate().rejectionReason()).isEmpty();
+        assertLimitAfter(4, HALF);
+    }
+
+    @Test
+    void raisingTheSettingWithinTheHourUndoesTheChange() {
+        assertLimitAfter(120, LIMIT_BYTES);
+        maxBytes.set(HALF);
+        assertLimitAfter(58, LIMIT_BYTES);
+
+        maxBytes.set(LIMIT_BYTES);
+
+        assertLimitAfter(120, LIMIT_BYTES);
+        assertThat(retention.status().deferredLimitBytes()).isZero();
+    }
+
+    @Test
+    void hourEndsEarlyOnceTheMessagesAreRead() {
+        assertLimitAfter(120, LIMIT_BYTES);
+        maxBytes.set(HALF);
+        assertLimitAfter(10, LIMIT_BYTES);
+
+        consumeUpTo(ledger, 250);
+
+        assertLimitAfter(0, HALF);
+    }
+
+    @Test
+    void secondReductionGetsItsOwnHour() {
+        assertLimitAfter(120, LIMIT_BYTES);
+        maxBytes.set(HALF);
+        assertLimitAfter(50, LIMIT_BYTES);
+        maxBytes.set(HALF / 2);
+        settle();
+
+        settleAfter(Duration.ofMinutes(12));
+
+        assertThat(leader.state.history().storageLimitBytes()).isEqualTo(HALF);
+    }
+
+    @Test
+    void lowerSettingThatUndeletableMessagesWouldFillKeepsSendsWorkingForTheHour() {
+        truncate(ledger, 0, 250);
+        store(createTopic("audit", 1, FOREVER), 240);
+        settle();
+        maxBytes.set(HALF);
+
+        settleAfter(Duration.ofMinutes(58));
+
+        assertThat(retention.status().deferredLimitBytes()).isEqualTo(HALF);
+        assertThat(retention.gate().rejectionReason()).isEmpty();
+    }
+
+    /** The hour is in the reports of the replicas, so it does not matter which of them leads. */
+    @Test
+    void newLeaderWhoseOwnHourHasEndedWaitsForThatOfTheMajority() {
+        setVoters(3);
+        report(2, LIMIT_BYTES, LIMIT_BYTES);
+        report(3, LIMIT_BYTES, LIMIT_BYTES);
+        assertLimitAfter(120, LIMIT_BYTES);
+        leader.raft.setLeader(false);
+        maxBytes.set(HALF);
+        assertLimitAfter(120, LIMIT_BYTES);
+        reportLowered(2, true);
+        reportLowered(3, true);
+
+        leader.raft.setLeader(true);
+        assertLimitAfter(1, LIMIT_BYTES);
+        reports.remove(new ReplicaId(3));
+        assertLimitAfter(1, LIMIT_BYTES);
+
+        reportLowered(2, false);
+        assertLimitAfter(0, HALF);
+    }
+
+    @Test
+    void oldReportsDoNotRaiseALimitThatWasLoweredEarly() {
+        assertLimitAfter(120, LIMIT_BYTES);
+        consumeUpTo(ledger, 250);
+        setVoters(3);
+        reportLowered(2, true);
+        reportLowered(3, true);
 
         assertLimitAfter(0, HALF);
     }

@@ -19,7 +19,8 @@ import picocli.CommandLine.Mixin;
         name = "reload",
         description = {
             "Reloads the configuration file of a running replica.",
-            "A change to raft.maxBytes takes effect immediately, unless the new limit needs smaller log segments."
+            "A change to raft.maxBytes takes effect within seconds, unless the new limit needs smaller log segments."
+                    + " A lower limit that would delete unread messages takes effect after an hour, also with a restart."
                     + " All other changes need a restart, and the command lists those keys. If the file is invalid,"
                     + " nothing changes.",
             "The command needs --yes only if a lower raft.maxBytes would delete messages."
@@ -41,6 +42,7 @@ final class ReloadConfigCommand extends SingleReplicaCommand {
         ReloadResponse response = reload(admin, group, false);
         if (!response.getWouldDelete().isEmpty()) {
             confirmation.requireConfirmed(connection.clusterLabel(), response::getWouldDelete);
+            connection.printNote("warning: " + response.getWouldDelete());
             response = reload(admin, group, true);
         }
         ObjectNode body = JsonDocuments.newObject().put("replicaId", id);

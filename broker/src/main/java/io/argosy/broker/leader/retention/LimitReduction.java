@@ -1,0 +1,29 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What a lower storage limit would do to the retained messages (docs/adr/0114). A pure function of the policy.
+ *
+ * @param policy the policy with the lower limit
+ */
+record LimitReduction(SpacePolicy policy) {
+
+    /** Describes the harm for an operator, without the names of topics; empty if the limit may apply at once. */
+    Optional<String> harm() {
+        if (SpaceShortage.of(policy, Map.of(), false, 0).needsUnread()) {
+            return Optional.of("messages that are unread or still needed would be deleted");
+        }
+        long undeletableBytes = policy.backlogs().stream()
+                .mapToLong(TopicBacklog::undeletableBytes)
+                .sum();
+        if (undeletableBytes > THRESHOLDS.undeletable() * policy.limits().limitBytes()) {
+            return Optional.of(ByteSizes.format(undeletableBytes)
+                    + " of messages must not be deleted, so sends to all topics could be rejected");
+        }
+        return Optional.empty();
+    }
+}
