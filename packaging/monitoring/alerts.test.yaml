@@ -387,6 +387,25 @@ tests:
       - alertname: ArgosyReplicaCapacityLow
         eval_time: 12m
         exp_alerts: []
+  - name: ArgosyStorageLimitFallsSoon
+    interval: 1m
+    input_series:
+      - series: 'argosy_log_limit_pending_bytes{job="argosy",instance="a:1"}'
+        values: 0 1000x4 0x8
+      - series: 'argosy_log_limit_pending_bytes{job="argosy",instance="b:1"}'
+        values: 0x5 1000x3 0x4
+    alert_rule_test:
+      - alertname: ArgosyStorageLimitFallsSoon
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyStorageLimitFallsSoon
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: warning}
+            exp_annotations: {summary: "A lower raft.maxBytes applies within an hour, and then deletes needed messages or rejects sends"}
+      - alertname: ArgosyStorageLimitFallsSoon
+        eval_time: 12m
+        exp_alerts: []
   - name: ArgosyRetentionBlocked
     interval: 1m
     input_series:

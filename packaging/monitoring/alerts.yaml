@@ -142,6 +142,13 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot hold the storage limit of its broker group, and stops replicating if its disk fills up"
+      - alert: ArgosyStorageLimitFallsSoon
+        expr: max without (instance) (argosy_log_limit_pending_bytes) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A lower raft.maxBytes applies within an hour, and then deletes needed messages or rejects sends"
       - alert: ArgosyRetentionBlocked
         expr: max without (instance) (argosy_retention_obstacle) == 1
         for: 5m

@@ -63,6 +63,11 @@ public final class RetentionMetrics {
                 "1 while this replica cannot hold the storage limit",
                 () -> capacity(own -> own.canHoldLimit() ? 0.0 : 1.0));
         add(
+                "argosy_log_limit_pending_bytes",
+                "",
+                "Lower storage limit that waits for the end of its grace period",
+                () -> Map.of("", (double) sources.status.get().deferredLimitBytes()));
+        add(
                 "argosy_retention_step",
                 "step",
                 "1 for the running step of retention",

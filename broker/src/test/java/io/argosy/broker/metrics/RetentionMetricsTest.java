@@ -62,11 +62,12 @@ final class RetentionMetricsTest {
                 RetentionStep.MOVE,
                 RetentionObstacle.DISK_SPACE,
                 Map.of("a", CompactionIssue.FAILED, "b", CompactionIssue.PAUSED, "c", CompactionIssue.OVERDUE),
-                0);
+                40);
         assertThat(raised())
                 .containsExactlyInAnyOrder(
                         "argosy_log_capacity_bytes/",
                         "argosy_log_capacity_low/",
+                        "argosy_log_limit_pending_bytes/",
                         "argosy_retention_step/move",
                         "argosy_retention_obstacle/disk_space",
                         "argosy_topic_compaction_failed/a",

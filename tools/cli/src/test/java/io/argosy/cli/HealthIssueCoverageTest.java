@@ -113,6 +113,7 @@ final class HealthIssueCoverageTest {
             entry("REPLICA_LAGS", "ill/2"),
             entry("RECENT_LOSS", "invoices"),
             entry("CAPACITY_LOW", "ill/1"),
+            entry("LIMIT_FALLS_SOON", "ill"),
             entry("RETENTION_BLOCKED", "ill"),
             entry("UNREAD_EXPIRING", "ledger"),
             entry("COMPACTION_FAILED", "failed"),

@@ -362,6 +362,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                 share * limits.applyAsDouble("ArgosyUnreadMessagesExpireSoon")));
         gauges.add(gauge("argosy_log_capacity_bytes", "", 1000));
         gauges.add(gauge("argosy_log_capacity_low", "", Math.floor(share)));
+        gauges.add(gauge("argosy_log_limit_pending_bytes", "", 1000 * Math.floor(share)));
         gauges.add(gauge("argosy_retention_step", "idle", 1));
         gauges.add(gauge("argosy_retention_obstacle", "disk_space", Math.floor(share)));
         for (String issue : List.of("failed", "overdue", "paused")) {

@@ -113,6 +113,9 @@ public final class MetricCatalog {
                     "Size that this replica can hold now: the lower of its raft.maxBytes and what its disk allows"),
             gauge("argosy_log_capacity_low", "1 while that size is below 90% of the limit"),
             gauge(
+                    "argosy_log_limit_pending_bytes",
+                    "Lower limit that applies after its grace period of an hour, because it deletes needed messages or rejects sends; otherwise 0 (leader only)"),
+            gauge(
                     "argosy_retention_step",
                     "1 for the running step of retention, such as cut, move or compact; idle on a follower",
                     "step"),

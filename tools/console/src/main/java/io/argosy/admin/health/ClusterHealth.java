@@ -266,6 +266,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         }
         List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(replica, status).findIssues(observed));
         issues.addAll(new RetentionGaugeCheck(replica, status).findIssues());
+        issues.addAll(new PendingLimitCheck(replica, status).findIssues());
         if (!status.getMove().isEmpty()) {
             issues.add(replica.newHealthIssue(HealthIssueKind.REPLICA_MOVES, " " + status.getMove()));
         }

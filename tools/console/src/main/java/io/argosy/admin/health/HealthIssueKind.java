@@ -71,6 +71,7 @@ public enum HealthIssueKind {
     BACKUP_LAGS(Severity.LATE, ConsolePage.BACKUP, ExitCodeEffect.FAILS, "ArgosyBackupLags"),
     RECENT_LOSS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyMessagesLostUnread"),
     CAPACITY_LOW(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyReplicaCapacityLow"),
+    LIMIT_FALLS_SOON(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyStorageLimitFallsSoon"),
     RETENTION_BLOCKED(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyRetentionBlocked"),
     UNREAD_EXPIRING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyUnreadMessagesExpireSoon"),
     COMPACTION_FAILED(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCompactionFailed"),

@@ -86,6 +86,7 @@ const words = {
   REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
   RECENT_LOSS: ['{t} recently lost unread messages', '{t} 近期丢失了未读消息', t => [`最近一次发生在 ${clock(Date.parse(t.at), true)}。`, '如果当时存储已满，请调大 raft.maxBytes 或设置 --when-full refuse；如果未满，请调大它的保留时间。']],
   CAPACITY_LOW: ['Replica {t} cannot hold the storage limit', '副本 {t} 的容量低于存储上限', () => ['磁盘写满后，它会停止复制。', '请释放或增加磁盘空间，或为所有副本设置相同且每块磁盘都容纳得下的 raft.maxBytes。']],
+  LIMIT_FALLS_SOON: ['The storage limit of {t} falls within an hour', '{t} 的存储上限将在一小时内降低', t => [`上限降到 ${size(t.limitBytes)} 后，仍然需要的消息会被删除，或者发送会被拒绝。`, '请让消费者追上进度，或调高 raft.maxBytes 并对每个副本运行 argosy raft reload。']],
   RETENTION_BLOCKED: ['{t} cannot free space', '{t} 无法释放空间', t => [`障碍是 ${t.obstacle}。`, '请在 docs/zh/operate/troubleshooting.md 中查找该障碍。']],
   UNREAD_EXPIRING: ['Unread messages of {t} expire soon', '{t} 的未读消息即将过期', t => [`它们的存储时间已达到保留时间的 ${t.percent}%。`, '请消费或重新投递它们，或调大该主题的 --retention。']],
   COMPACTION_FAILED: ['{t} cannot be compacted', '{t} 压实失败', () => ['主节点每分钟重试一次。', '原因见主节点的运行日志。']],
