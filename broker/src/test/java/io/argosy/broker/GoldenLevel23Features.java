@@ -1,13 +1,25 @@
 package io.argosy.broker;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.TokenIssuer;
 import java.io.IOException;
+import java.util.List;
 
-/** The data that level 23 has added, for {@link GoldenWriter}: an issuer that assumes verified addresses. */
+/** The data that level 23 has added, for {@link GoldenWriter}: an issuer that assumes verified addresses, and the deletion of an
+ * acknowledged message behind an unread one. */
 final class GoldenLevel23Features {
 
     /** {@link GoldenFeatures} stores it with the other cluster settings. */
@@ -16,7 +28,34 @@ final class GoldenLevel23Features {
             .setAssumeEmailVerified(true)
             .build();
 
+    private static final String TOPIC = "retried";
+    private static final String GROUP = "retriers";
+
     private GoldenLevel23Features() {}
+
+    static void writeSampleData(GoldenWriter writer, LocalCluster cluster) throws Exception {
+        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
+        try (ArgosyClient client = cluster.client();
+                Producer producer = client.producer().build()) {
+            for (int i = 0; i < 3; i++) {
+                producer.send(Message.of(TOPIC, ("job " + i).getBytes(UTF_8)));
+            }
+        }
+        int topicId = topicIdIn(cluster.broker(cluster.awaitLeader()).leader().state());
+        var queue = new GroupQueueKey(GROUP, topicId, 0);
+        writer.commit(new UpdateConsumerProgress(
+                GoldenWriter.now(),
+                List.of(GROUP),
+                List.of(
+                        new QueueChange(queue, new ProgressChange.Opened(0)),
+                        new QueueChange(queue, new ProgressChange.Acked(1, 2)))));
+        var end = new DeleteBefore.StartOffset(topicId, 0, 2);
+        writer.commit(new DeleteBefore(GoldenWriter.now(), List.of(end), DeleteBefore.Cause.ACKNOWLEDGED));
+    }
+
+    private static int topicIdIn(ReplicatedState state) {
+        return state.topics().topic(TOPIC).orElseThrow().topicId();
+    }
 
     /** Checks a replica that has applied its whole log, or a restored one. */
     static void assertStoredIn(StoppedReplica replica) throws IOException {
@@ -26,5 +65,7 @@ final class GoldenLevel23Features {
 
         assertThat(state.features().current()).isEqualTo(23);
         assertThat(settings.getTokenIssuersList()).contains(ISSUER);
+        assertThat(state.queues().minOffset(topicIdIn(state), 0)).isZero();
+        assertThat(state.queues().contiguousStart(topicIdIn(state), 0)).isEqualTo(2);
     }
 }

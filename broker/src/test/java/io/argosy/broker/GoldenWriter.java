@@ -172,6 +172,7 @@ final class GoldenWriter {
             new GoldenLevel20Features(writer, cluster).writeSampleData();
             new GoldenLevel21Features(writer, cluster).writeSampleData();
             new GoldenLevel22Features(writer, cluster).writeSampleData();
+            GoldenLevel23Features.writeSampleData(writer, cluster);
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
