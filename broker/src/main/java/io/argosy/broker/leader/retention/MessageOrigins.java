@@ -28,8 +28,11 @@ final class MessageOrigins {
 
     private static final Logger log = LoggerFactory.getLogger(MessageOrigins.class);
 
-    /** The origin of the messages that name no existing topic. */
-    static final int UNKNOWN = 0;
+    /** The origin of the messages that name no topic. */
+    static final int NONE = 0;
+
+    /** The origin of the messages that name a topic which this broker group does not have. */
+    static final int NOT_HOSTED = -2;
 
     /** The origin of the messages that have not been read yet. */
     static final int UNEXAMINED = -1;
@@ -135,11 +138,14 @@ final class MessageOrigins {
         String name = ResourceNames.isDlqTopic(topic.name())
                 ? message.property(DeadLetterProperties.ORIGIN_TOPIC, "")
                 : message.remotingProperty(RemotingProperties.RETRY_TOPIC);
+        if (name.isEmpty()) {
+            return NONE;
+        }
         // A client that sends a retry itself may not know its namespace.
         return topics.topic(Namespaces.join(Namespaces.prefixOf(topic.name()), name))
                 .or(() -> topics.topic(name))
                 .map(TopicView::topicId)
-                .orElse(UNKNOWN);
+                .orElse(NOT_HOSTED);
     }
 
     private static long unreadCount(Messages messages, FinishedMessages finished) {

@@ -73,7 +73,10 @@ final class OriginProtection {
             Optional<TopicView> origin = part.getKey() == MessageOrigins.UNEXAMINED
                     ? protectedTopicOf(group)
                     : state.topics().topic(part.getKey());
-            isProtected |= origin.filter(this::hasProtection).isPresent();
+            // Only the broker groups that host a topic know its policy.
+            boolean mayBeOnPeer = part.getKey() == MessageOrigins.NOT_HOSTED
+                    && !state.directory().peerNames().isEmpty();
+            isProtected |= mayBeOnPeer || origin.filter(this::hasProtection).isPresent();
             // A client can name any origin in a retry, so a topic pays only for its own consumer groups.
             TopicView payer = origin.filter(found -> state.consumerGroups().hasProgress(group, found.topicId()))
                     .orElse(topic);

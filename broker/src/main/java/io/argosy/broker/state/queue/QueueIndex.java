@@ -228,7 +228,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return history.manifest().movedIndexOf(topicId);
     }
 
-    /** Returns whether compaction may have removed messages between the topic's offsets. Does not block. */
+    /** Returns whether compaction or a full storage may have removed messages between the topic's offsets. Does not block. */
     public boolean hasGaps(int topicId) {
         return movedRows.hasGaps(topicId);
     }
@@ -485,9 +485,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return locator.offsetOf(topicId, queueId, logIndex, ordinal);
     }
 
-    /** Returns whether a message that a log entry has appended is now in a gap. Returns false if it may be deleted instead. */
+    /** Returns whether compaction has removed a message that a log entry has appended. Returns false if it may be deleted instead. */
     public boolean isCompacted(int topicId, int queueId, long logIndex, int ordinal) {
-        return hasGaps(topicId)
+        boolean compacts = topics.topic(topicId).filter(TopicView::isCompacted).isPresent()
+                || history.manifest().compactionOf(topicId).cleanIndex() > 0;
+        return compacts
+                && hasGaps(topicId)
                 && logIndex <= movedIndex(topicId)
                 && offsetOf(topicId, queueId, logIndex, ordinal).isEmpty()
                 && locator.hasGapAt(topicId, queueId, logIndex);

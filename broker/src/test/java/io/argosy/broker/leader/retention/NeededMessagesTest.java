@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.group.ProgressChange;
@@ -17,6 +20,8 @@ import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.wire.name.DeadLetterProperties;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -124,6 +129,20 @@ class NeededMessagesTest extends GatedHistoryFixture {
         send(createTopic("clicks", DELETE_OLDEST), 80);
 
         assertThat(messages(holder)).hasSize(250);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deadLettersOfATopicThatAnotherBrokerGroupMayHostAreProtected(boolean hasPeer) {
+        var own = new Listing(new UUID(1, 1), "g1", 1, false, 0, List.of());
+        var peer = new Listing(new UUID(2, 2), "g2", 2, false, 0, List.of());
+        BrokerGroupDirectory directory = BrokerGroupDirectory.EMPTY.with(own);
+        leader.commit(new MergeDirectory(now(), own.uuid(), hasPeer ? directory.with(peer) : directory));
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+
+        storeCopy(holder, "elsewhere");
+
+        assertThat(backlog(holder).undeletableBytes() > 0).isEqualTo(hasPeer);
     }
 
     @Test
