@@ -21,11 +21,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
@@ -224,6 +226,31 @@ final class KafkaTransactionsTest {
                                 alice.sendOffsetsToTransaction(Map.of(PARTITION, new OffsetAndMetadata(1)), GROUP))
                         .isInstanceOf(GroupAuthorizationException.class);
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Execution(ExecutionMode.CONCURRENT)
+    void commitFailsOnceRetentionHasDeletedARecordOfTheTransaction(boolean newProtocol) throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1);
+                var admin = KafkaAdminClient.connect(cluster.broker(1));
+                var producer = producer(settings(cluster, 0), newProtocol);
+                var consumer = consumer(settings(cluster, 0))) {
+            var topic = new NewTopic("t", 1, (short) 1).configs(Map.of("retention.bytes", "1048576"));
+            admin.admin().createTopics(List.of(topic)).all().get();
+            producer.initTransactions();
+            producer.beginTransaction();
+            send(producer, "x".repeat(600_000));
+            send(producer, "y".repeat(600_000));
+            send(producer, "z".repeat(600_000));
+
+            await().pollInSameThread()
+                    .untilAsserted(() -> assertThat(consumer.beginningOffsets(List.of(PARTITION)))
+                            .doesNotContainValue(0L));
+
+            assertThatThrownBy(producer::commitTransaction).isInstanceOf(KafkaException.class);
+            assertThat(readAll(consumer)).isEmpty();
         }
     }
 

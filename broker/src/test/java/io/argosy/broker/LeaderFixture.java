@@ -17,8 +17,10 @@ import io.argosy.broker.leader.publish.RecordBatchProposer;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.TransactionalBatchGuard;
 import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.leader.retention.FakeTransactionAborter;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
+import io.argosy.broker.leader.retention.OpenTransactionGuard;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.PreTrimHook;
 import io.argosy.broker.leader.retention.RetentionConfig;
@@ -114,6 +116,7 @@ public final class LeaderFixture {
     /** Set before the retention is created. By default, the broker group has no peers. */
     public SettingsCopyWait settingsWait = new SettingsCopyWait(List::of, new FakeLeadership(), () -> 0);
 
+    public final FakeTransactionAborter aborter = new FakeTransactionAborter(this);
     public WriteGate gate = OPEN_WRITE_GATE;
     private final Random random = new Random(1);
     private Optional<SendHandler> sendHandler = Optional.empty();
@@ -166,6 +169,15 @@ public final class LeaderFixture {
             Predicate<String> expired,
             PreTrimHook beforeTrim,
             InstantSource time) {
+        return retention(capacity, segmentBytes, backlogs(expired), beforeTrim, time);
+    }
+
+    public LogRetention retention(
+            LogCapacity capacity,
+            int segmentBytes,
+            TopicBacklogs backlogs,
+            PreTrimHook beforeTrim,
+            InstantSource time) {
         raft.becomeOnlyVoter();
         raft.setSegmentBytes(segmentBytes);
         var dependencies = new LogRetention.Dependencies(
@@ -173,8 +185,9 @@ public final class LeaderFixture {
                 messageLog,
                 state,
                 proposer,
-                spaceMonitor(capacity, expired),
+                spaceMonitor(capacity, backlogs),
                 beforeTrim,
+                new OpenTransactionGuard(state, aborter, backlogs, time),
                 preTrimCopier(),
                 new CallingThread(),
                 RetentionConfig.of(capacity),
@@ -201,18 +214,16 @@ public final class LeaderFixture {
 
     /** Returns the space monitor for a log of the given capacity. */
     public SpaceMonitor spaceMonitor(LogCapacity capacity, Predicate<String> expired) {
-        return new SpaceMonitor(
-                raft,
-                state,
-                new TopicBacklogs(
-                        state,
-                        Optional.of(messageLog),
-                        expired,
-                        TraceSettings.DEFAULT,
-                        InstantSource.system(),
-                        () -> 0),
-                RetentionConfig.of(capacity),
-                clock);
+        return spaceMonitor(capacity, backlogs(expired));
+    }
+
+    private SpaceMonitor spaceMonitor(LogCapacity capacity, TopicBacklogs backlogs) {
+        return new SpaceMonitor(raft, state, backlogs, RetentionConfig.of(capacity), clock);
+    }
+
+    private TopicBacklogs backlogs(Predicate<String> expired) {
+        return new TopicBacklogs(
+                state, Optional.of(messageLog), expired, TraceSettings.DEFAULT, InstantSource.system(), () -> 0);
     }
 
     /** Makes this a broker group of an older feature level. Only topics may have been created so far. */

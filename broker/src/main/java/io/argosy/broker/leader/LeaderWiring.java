@@ -49,6 +49,7 @@ import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.TransactionalBatchGuard;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.leader.retention.LogRetention;
+import io.argosy.broker.leader.retention.OpenTransactionGuard;
 import io.argosy.broker.leader.retention.OrphanedMessageCanceler;
 import io.argosy.broker.leader.retention.PendingMessageBudget;
 import io.argosy.broker.leader.retention.PreTrimCopier;
@@ -268,6 +269,7 @@ public final class LeaderWiring {
                 proposer,
                 spaceMonitor,
                 service.deadLetters()::deadLetterExpiringMessages,
+                new OpenTransactionGuard(state, kafkaTransactions, backlogs, clock),
                 new PreTrimCopier(
                         proposer, state, pendingMessages, dependencies.executors.workers(), dependencies.timers, clock),
                 lifecycle.add("history jobs", dependencies.executors.newTimer("history-job")),

@@ -74,6 +74,16 @@ public final class JobSteps {
                 () -> result);
     }
 
+    /** Continues on the job's thread after an operation that never fails. Call it on that thread, so that a finished one costs no step. */
+    public CompletableFuture<Void> after(CompletableFuture<Void> operation) {
+        if (operation.isDone()) {
+            return operation;
+        }
+        return await(done -> {
+            var unused = operation.thenAccept(done::complete);
+        });
+    }
+
     private <T> CompletableFuture<T> await(Consumer<CompletableFuture<Void>> operation, Step<T> next) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         CompletableFuture<T> result = done.thenComposeAsync(

@@ -294,9 +294,15 @@ final class HistoryRetention implements RetentionCheck.Handler {
         return deleted;
     }
 
-    /** A busy topic at a limit always has more to delete, so a deletion alone requests no further round. */
-    private CompletableFuture<Void> delete(List<StartOffset> offsets, DeleteBefore.Cause cause, RetentionCheck check) {
+    private CompletableFuture<Void> delete(List<StartOffset> planned, DeleteBefore.Cause cause, RetentionCheck check) {
+        OpenTransactionGuard guard = dependencies.transactionGuard();
+        return steps.after(guard.abortBelow(planned, cause))
+                .thenCompose(done -> raiseStartOffsets(guard.keepOpenRecords(planned), cause, check));
+    }
 
+    /** A busy topic at a limit always has more to delete, so a deletion alone requests no further round. */
+    private CompletableFuture<Void> raiseStartOffsets(
+            List<StartOffset> offsets, DeleteBefore.Cause cause, RetentionCheck check) {
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }

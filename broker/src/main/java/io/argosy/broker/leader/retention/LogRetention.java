@@ -75,6 +75,7 @@ public final class LogRetention {
             CommandProposer proposer,
             SpaceMonitor space,
             PreTrimHook preTrimHook,
+            OpenTransactionGuard transactionGuard,
             PreTrimCopier copier,
             ScheduledTaskThread jobThread,
             RetentionConfig config,

@@ -66,6 +66,7 @@ public final class TopicBacklogs {
     private final TraceSettings traces;
     private final LongSupplier nanoClock;
     private final OriginProtection origins;
+    private final BlockedCuts blockedCuts;
     private final Map<Integer, BacklogMeter> meters = new ConcurrentHashMap<>();
 
     /** Separate, so that the applier thread never waits for the lock of a meter that reads a file. */
@@ -99,15 +100,26 @@ public final class TopicBacklogs {
         this.isGroupExpired = isGroupExpired;
         this.clock = clock;
         this.nanoClock = nanoClock;
+        this.blockedCuts = new BlockedCuts(state.transactions(), clock);
         this.origins = new OriginProtection(
                 state, log.map(found -> new MessageScanner(state, found)), this::withCurrentProtection);
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
     }
 
-    /** Returns the topic with the retention forever while a grace period still keeps all its messages. Traces have no protection. */
+    BlockedCuts blockedCuts() {
+        return blockedCuts;
+    }
+
+    /**
+     * Returns the topic with the retention forever while a grace period or a {@linkplain BlockedCuts blocked cut} keeps all its messages.
+     * Traces have no protection.
+     */
     TopicView withCurrentProtection(TopicView topic) {
         if (traces.holdsTraces(topic)) {
             return traces.withLimits(topic, clock.millis());
+        }
+        if (blockedCuts.isUndeletable(topic.topicId())) {
+            return topic.withRetention(TopicLimits.RETENTION_FOREVER);
         }
         return !topic.keepsAllWhenFull() && topic.retentionAt(clock.millis()).equals(TopicLimits.RETENTION_FOREVER)
                 ? topic.withRetention(TopicLimits.RETENTION_FOREVER)

@@ -145,6 +145,10 @@ public final class TopicSpaceGate implements WriteGate {
     }
 
     private Optional<WriteBlockedTopic> writeBlockOf(TopicView configured) {
+        if (backlogs.blockedCuts().rejectsSends(configured.topicId())) {
+            return Optional.of(
+                    new WriteBlockedTopic(configured, Optional.empty(), 0, WriteBlockedTopic.Cause.OPEN_BRANCH));
+        }
         TopicView topic = backlogs.withCurrentProtection(configured);
         Measurement last = sendLimits.isLimited(topic) ? measurements.get(topic.topicId()) : null;
         return last == null ? Optional.empty() : sendLimits.blockOf(last.backlog.withTopic(topic));

@@ -10,7 +10,7 @@ import java.util.Optional;
  * A topic that currently rejects new messages, because it is configured to keep the ones it has.
  *
  * @param group the slowest consumer group; empty if the topic has none
- * @param limitBytes the reserve or share that the unread messages fill; 0 if instead they block a trim of the log
+ * @param limitBytes the reserve or share that the unread messages fill; 0 if the cause is not a limit
  * @param failedMessageTopic the dead-letter or retry topic that holds most of the messages that fill the share
  */
 public record WriteBlockedTopic(
@@ -29,6 +29,8 @@ public record WriteBlockedTopic(
         FOREVER,
         /** The storage limit of the topic's namespace. */
         NAMESPACE,
+        /** The topic must be cut, but has records of a Kafka transaction whose coordinator has not sent the outcome. */
+        OPEN_BRANCH,
         /** Below feature level 16, the log cannot be trimmed past the topic's unread messages. */
         BLOCKS_TRIM
     }
@@ -43,6 +45,11 @@ public record WriteBlockedTopic(
     /** Returns the error text for producers and the broker log. It names nothing of another namespace. */
     String reason() {
         String rejects = "topic " + topic.name() + " rejects new messages: ";
+        if (cause == Cause.OPEN_BRANCH) {
+            return rejects
+                    + "the storage is full, and its oldest messages belong to a Kafka transaction whose coordinator in"
+                    + " another broker group has not ended it; run 'argosy txn list' and 'argosy cluster status'";
+        }
         String quoted = ShellQuoting.quoteLastArgument(topic.name());
         String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
         if (failedMessageTopic.isPresent()) {

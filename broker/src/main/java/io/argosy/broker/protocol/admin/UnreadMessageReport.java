@@ -39,6 +39,7 @@ final class UnreadMessageReport {
                                 && full.cause() != WriteBlockedTopic.Cause.RESERVE
                                 && full.failedMessageTopic().isEmpty())
                         .setCompacted(full.topic().isCompacted())
+                        .setAwaitsCoordinator(full.cause() == WriteBlockedTopic.Cause.OPEN_BRANCH)
                         .setIsNamespaceLimit(full.cause() == WriteBlockedTopic.Cause.NAMESPACE)
                         .setReserveBytes(full.limitBytes())));
         Map<Boolean, List<TopicRisk>> risks = leader.topicsAtRisk().stream()

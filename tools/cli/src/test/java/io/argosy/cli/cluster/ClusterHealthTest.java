@@ -457,6 +457,14 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void topicThatWaitsForATransactionCoordinatorIsNotBlamedOnItsConsumers() {
+        var orders = FullTopic.newBuilder().setTopic("orders").setIsShare(true).setAwaitsCoordinator(true);
+        assertThatSingleLine(problems(observedReplica(leader().addFullTopics(orders))))
+                .contains("Kafka transaction", "argosy txn list")
+                .doesNotContain("consumer");
+    }
+
+    @Test
     void fullForeverTopicIsNotBlamedOnItsConsumers() {
         var events = FullTopic.newBuilder()
                 .setTopic("events")

@@ -238,6 +238,16 @@ public final class UnreadRetentionIssues {
                 .put("forever", full.getKeepsForever())
                 .put("compacted", full.getCompacted())
                 .put("limit", full.getIsNamespaceLimit() ? "namespace" : full.getIsShare() ? "share" : "reserve");
+        if (full.getAwaitsCoordinator()) {
+            return new HealthIssue(
+                    HealthIssueKind.TOPIC_FULL,
+                    full.getTopic(),
+                    "topic " + full.getTopic()
+                            + " rejects new messages, because the storage is full, and its oldest messages"
+                            + " belong to a Kafka transaction that its coordinator has not ended.",
+                    "Start or reconnect the coordinator's broker group. 'argosy txn list' shows the transaction",
+                    details);
+        }
         if (full.getKeepsForever()) {
             return new HealthIssue(
                     HealthIssueKind.TOPIC_FULL,
