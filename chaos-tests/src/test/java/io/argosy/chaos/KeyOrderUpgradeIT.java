@@ -22,7 +22,7 @@ class KeyOrderUpgradeIT {
             try (KeyOrderWorkload load = new KeyOrderWorkload(TestCluster.homePath(), cluster, checker)) {
                 load.run("send", "200");
                 assertNoKeyMoved(load, "the start");
-                TwoGroupUpgrade.run(cluster, step -> assertNoKeyMoved(load, step));
+                TwoGroupUpgrade.run(cluster, release, step -> assertNoKeyMoved(load, step));
 
                 removeReplica(cluster, "g1");
                 assertNoKeyMoved(load, "a replica change with a plain topic");

@@ -49,6 +49,14 @@ final class OpenKafkaTransaction implements AutoCloseable {
         assertThat(consumer.endOffsets(List.of(PARTITION))).containsEntry(PARTITION, 1L);
     }
 
+    /** Sends the value to each partition of another topic, as a part of the open transaction. */
+    void addToEachPartition(String topic, String value) {
+        for (var partition : producer.partitionsFor(topic)) {
+            assertThat(producer.send(new ProducerRecord<>(topic, partition.partition(), null, value)))
+                    .succeedsWithin(TestCluster.REQUEST_TIMEOUT);
+        }
+    }
+
     /** Commits, and checks that exactly the transaction's records arrive. */
     void commitAndReceive() {
         producer.commitTransaction();

@@ -55,7 +55,7 @@ class PinnedTopicsUpgradeIT {
             }
             try (var transaction = new OpenKafkaTransaction(cluster, USER, secret)) {
                 transaction.begin();
-                upgradeUnderLoad(cluster, secret, transaction);
+                upgradeUnderLoad(cluster, release, secret, transaction);
                 transaction.commitAndReceive();
                 transaction.sendAtomically(LEDGERS, "aborted", false);
                 transaction.sendAtomically(LEDGERS, "committed", true);
@@ -64,7 +64,8 @@ class PinnedTopicsUpgradeIT {
         }
     }
 
-    private void upgradeUnderLoad(SingleJvmCluster cluster, String secret, OpenKafkaTransaction transaction)
+    private void upgradeUnderLoad(
+            SingleJvmCluster cluster, ReleaseClassLoader release, String secret, OpenKafkaTransaction transaction)
             throws Exception {
         Map<String, Object> settings = KafkaRoundTrips.loginSettings(cluster, USER, secret);
         try (Admin admin = Admin.create(settings);
@@ -90,7 +91,7 @@ class PinnedTopicsUpgradeIT {
                         .isEqualTo(offsets);
             };
             check.accept("the start");
-            TwoGroupUpgrade.run(cluster, check);
+            TwoGroupUpgrade.run(cluster, release, check);
             assertThat(sender).isNotDone();
             background.shutdown();
             await().until(background::isTerminated);

@@ -22,7 +22,10 @@ enum Release {
     LEVEL_20(20),
 
     /** With history files, compaction and Kafka transactions. It includes its name server and its Java client. */
-    LEVEL_21(21);
+    LEVEL_21(21),
+
+    /** With partition maps, transaction branches and token logins. It includes its name server and its Java client. */
+    LEVEL_22(22);
 
     final int featureLevel;
 

@@ -13,10 +13,12 @@ import java.util.List;
  */
 final class ReleaseClassLoader extends URLClassLoader {
 
+    final int featureLevel;
     private final List<Path> jars;
 
     ReleaseClassLoader(Release release) throws IOException {
         super(release.name(), new URL[0], Release.class.getClassLoader());
+        featureLevel = release.featureLevel;
         jars = List.of(release.unpackClient(), release.unpack());
         for (Path jar : jars) {
             addURL(jar.toUri().toURL());

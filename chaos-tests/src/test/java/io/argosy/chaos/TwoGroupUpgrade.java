@@ -6,7 +6,7 @@ import io.argosy.broker.state.feature.Feature;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Upgrades two broker groups from feature level 21 as the manual describes. */
+/** Upgrades two broker groups from an earlier release as the manual describes. */
 final class TwoGroupUpgrade {
 
     private static final List<String> BROKER_GROUPS = List.of("g1", "g2");
@@ -16,12 +16,12 @@ final class TwoGroupUpgrade {
     static void addSecondGroup(SingleJvmCluster cluster, ReleaseClassLoader release)
             throws ReflectiveOperationException {
         cluster.startBrokerGroup(SingleJvmCluster.G2_SERVERS, release);
-        BROKER_GROUPS.forEach(group -> raiseFeatureLevel(cluster, group, 21));
+        BROKER_GROUPS.forEach(group -> raiseFeatureLevel(cluster, group, release.featureLevel));
     }
 
     /** Upgrades all servers, and passes the name of each finished step to the check. */
-    static void run(SingleJvmCluster cluster, Consumer<String> check) {
-        cluster.runCli("raft", "features", "--hold", "21");
+    static void run(SingleJvmCluster cluster, ReleaseClassLoader release, Consumer<String> check) {
+        cluster.runCli("raft", "features", "--hold", Integer.toString(release.featureLevel));
         cluster.restartNameServers();
         check.accept("the upgrade of the name server");
         int server = 1;

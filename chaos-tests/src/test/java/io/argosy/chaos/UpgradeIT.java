@@ -15,6 +15,7 @@ import io.argosy.client.Message;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.testing.FakeIdentityProvider;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
@@ -225,21 +226,29 @@ class UpgradeIT {
     }
 
     @Test
-    void clientsServersAndAnOpenTransactionOfFeatureLevel21WorkWithCurrentOnes() throws Exception {
-        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_21);
+    void clientsServersLoginsAndAnOpenTransactionOfFeatureLevel22WorkWithCurrentOnes() throws Exception {
+        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_22);
+                FakeIdentityProvider provider = new FakeIdentityProvider();
                 SingleJvmCluster cluster = SingleJvmCluster.start("upgrade-in-one-jvm", release)) {
-            raiseFeatureLevelTo(cluster, 21);
+            raiseFeatureLevelTo(cluster, 22);
             Secrets secrets = enableAccessControl(cluster);
-            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser(), 21);
+            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser(), 22);
+            var login = new EmailLogin(cluster, provider);
+            login.assumeVerified(true);
 
             program.run();
             cluster.restartNameServers();
             try (var transaction = new OpenKafkaTransaction(cluster, SUPERUSER, secrets.superuser())) {
                 transaction.begin();
-                upgradeWithAccessControl(cluster, secrets.user(), TestCluster.REQUEST_TIMEOUT, transaction::addRecord);
+                upgradeWithAccessControl(cluster, secrets.user(), TestCluster.REQUEST_TIMEOUT, () -> {
+                    transaction.addRecord();
+                    login.assertAccepted();
+                });
                 transaction.commitAndReceive();
             }
             program.withClientOf(release).run();
+            login.assumeVerified(false);
+            login.assertRejected();
         }
     }
 
@@ -299,6 +308,12 @@ class UpgradeIT {
     @LongRun
     void oldAndCurrentClientsWorkAtEachStepOfAnUpgradeFromFeatureLevel21() throws Exception {
         upgradeWithOldAndCurrentClients(Release.LEVEL_21);
+    }
+
+    @Test
+    @LongRun
+    void oldAndCurrentClientsWorkAtEachStepOfAnUpgradeFromFeatureLevel22() throws Exception {
+        upgradeWithOldAndCurrentClients(Release.LEVEL_22);
     }
 
     private static void upgradeWithOldAndCurrentClients(Release from) throws Exception {
