@@ -46,7 +46,8 @@ final class GoldenBrokerGroups implements AutoCloseable {
     /** @param now the time that the replicas' clocks start from */
     GoldenBrokerGroups(Path secretFile, Instant now) {
         this.secretFile = secretFile;
-        this.clock = InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), now));
+        this.clock = InstantSource.offset(
+                InstantSource.system(), Duration.ofMillis(now.toEpochMilli() - GoldenWriter.now()));
         this.namesrv = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile));
     }
 

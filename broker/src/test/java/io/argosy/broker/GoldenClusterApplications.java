@@ -1,7 +1,6 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.GoldenBrokerGroups.NAMES;
-import static io.argosy.broker.GoldenBrokerGroups.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -176,10 +175,8 @@ record GoldenClusterApplications(GoldenBrokerGroups groups) {
         await().untilAsserted(() -> assertThat(ProducerQueueList.from(groups.nameServerAddress(), ORDERED_TOPIC))
                 .isEqualTo(QUEUE_LIST));
         List<String> queues = new ArrayList<>();
-        try (ArgosyClient client = ArgosyClient.builder()
-                        .endpoints(groups.nameServerAddress())
-                        .requestTimeout(TIMEOUT)
-                        .build();
+        try (ArgosyClient client =
+                        LocalCluster.clientBuilder(groups.nameServerAddress()).build();
                 Producer producer = client.producer().build()) {
             for (int key = 0; key < KEY_COUNT; key++) {
                 QueueRef queue = producer.send(Message.builder(ORDERED_TOPIC, ("step " + key).getBytes(UTF_8))

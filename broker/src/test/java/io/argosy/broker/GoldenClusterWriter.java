@@ -62,7 +62,8 @@ final class GoldenClusterWriter {
     }
 
     private GoldenBrokerGroups newCluster() {
-        return new GoldenBrokerGroups(directory.resolve("g1").resolve(SECRET_FILE), Instant.now());
+        return new GoldenBrokerGroups(
+                directory.resolve("g1").resolve(SECRET_FILE), Instant.ofEpochMilli(GoldenWriter.now()));
     }
 
     private void writeDataDirectories() throws Exception {

@@ -311,7 +311,11 @@ final class LocalCluster implements AutoCloseable {
 
     /** The only source of Argosy clients for this cluster. Their request timeout suffices on a busy machine. */
     ArgosyClient.Builder clientBuilder() {
-        return ArgosyClient.builder().endpoints(endpoints()).requestTimeout(TIMEOUT);
+        return clientBuilder(endpoints());
+    }
+
+    static ArgosyClient.Builder clientBuilder(String endpoints) {
+        return ArgosyClient.builder().endpoints(endpoints).requestTimeout(TIMEOUT);
     }
 
     Namesrv namesrv() {
