@@ -141,6 +141,7 @@ final class BrokerListenerWiring {
                 topicAndGroupSync::isSynced);
         replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
         clusterSettingsSync = new ClusterSettingsSync(leading, otherBrokerGroupConnections, startupGate, context.clock);
+        leading.retention().setSettingsWait(leading.settingsWait());
         peerSettingsCopier = new PeerSettingsCopier(
                 leading.settingsWait(),
                 () -> leading.brokerGroups().orElseThrow().survey(),

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
-import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
@@ -24,7 +23,6 @@ import io.argosy.broker.leader.retention.OpenTransactionGuard;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.PreTrimHook;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.retention.SettingsCopyWait;
 import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.legacy.SavingRetention;
@@ -112,9 +110,6 @@ public final class LeaderFixture {
 
     /** Set before the first message. */
     public AutoCreate autoCreate = AutoCreate.DEFAULT;
-
-    /** Set before the retention is created. By default, the broker group has no peers. */
-    public SettingsCopyWait settingsWait = new SettingsCopyWait(List::of, new FakeLeadership(), () -> 0);
 
     public final FakeTransactionAborter aborter = new FakeTransactionAborter(this);
     public WriteGate gate = OPEN_WRITE_GATE;

@@ -98,6 +98,7 @@ public final class LogRetention {
 
     private volatile Runnable checkRequester = () -> {};
     private volatile LongConsumer maxBytesListener = bytes -> {};
+    private volatile Optional<SettingsCopyWait> settingsWait = Optional.empty();
     private volatile boolean running;
     private volatile boolean waitingForBackup;
     private volatile Optional<String> runFailure = Optional.empty();
@@ -156,6 +157,15 @@ public final class LogRetention {
         maxBytesListener = listener;
     }
 
+    /** Makes all work wait for the settings of other broker groups. Call it before the first {@link #check}. */
+    public void setSettingsWait(SettingsCopyWait wait) {
+        settingsWait = Optional.of(wait);
+    }
+
+    private boolean waitsForSettings() {
+        return settingsWait.isPresent() && !settingsWait.get().allowsDeletions();
+    }
+
     /** Returns the size of the history files that this process has written as the leader. */
     public long writtenHistoryBytes() {
         return historyRetention.movedBytes();
@@ -179,6 +189,9 @@ public final class LogRetention {
     }
 
     private RetentionObstacle obstacle() {
+        if (settingsWait.isPresent() && settingsWait.get().isObstacle()) {
+            return RetentionObstacle.PEER_SETTINGS;
+        }
         return copier.problem().isPresent() || runFailure.isPresent()
                 ? RetentionObstacle.JOB_FAILED
                 : historyRetention.obstacle();
@@ -250,7 +263,7 @@ public final class LogRetention {
         if (!status.isLeader() || !shortOfSpace || state.features().isOn(Feature.RESERVES)) {
             gate.setTrimBlockers(List.of());
         }
-        if (!status.isLeader()) {
+        if (!status.isLeader() || waitsForSettings()) {
             pacer.setPendingWork(0, 0, Map.of());
             gate.floods().acceptAllTopics();
         }
@@ -259,6 +272,7 @@ public final class LogRetention {
         // This log may hold messages that never reached the standby.
         if (status.isLeader()
                 && hasAppliedEarlierTerms(status)
+                && !waitsForSettings()
                 && !running
                 && !deletingSegments
                 && !state.backup().current().mode().isFenced()) {
@@ -403,6 +417,7 @@ public final class LogRetention {
                 Math.max(target.deletableIndex(), queues.trimIndex()),
                 target.copyBytesMax(),
                 () -> raft.status().term() == status.term()
+                        && !waitsForSettings()
                         && state.features().isOn(Feature.HISTORY_FILES) == hasHistoryFiles);
         if (expiryIsDue) {
             nextAgeCheckMillis = now + config.ageCheckInterval().toMillis();

@@ -23,13 +23,7 @@ record RetentionGaugeCheck(ObservedReplica observed, DescribeReplicaResponse sta
                                 HealthIssueKind.CAPACITY_LOW,
                                 " cannot hold the storage limit of its broker group, and stops replicating if its disk fills up."
                                         + " Free up or add disk space, or give all replicas the same raft.maxBytes that fits every disk"));
-            case "argosy_retention_obstacle" ->
-                issues.add(new HealthIssue(
-                        HealthIssueKind.RETENTION_BLOCKED,
-                        observed.group().name(),
-                        "broker group " + observed.group().name() + " cannot free space: " + gauge.getLabel() + ".",
-                        "Look up this obstacle in docs/operate/troubleshooting.md.",
-                        JsonDocuments.newObject().put("obstacle", gauge.getLabel())));
+            case "argosy_retention_obstacle" -> issues.add(obstacleIssue(gauge.getLabel()));
             case "argosy_topic_unread_age_ratio" -> {
                 if (gauge.getValue() > AlertThreshold.UNREAD_AGE_SHARE.value()) {
                     long percent = Math.round(100 * gauge.getValue());
@@ -59,6 +53,24 @@ record RetentionGaugeCheck(ObservedReplica observed, DescribeReplicaResponse sta
                         "is compacted only if its space is needed, until a day after the restore or forced recovery"));
             default -> {}
         }
+    }
+
+    private HealthIssue obstacleIssue(String obstacle) {
+        String name = observed.group().name();
+        String problem = "broker group " + name + " cannot free space: " + obstacle + ".";
+        String advice = "Look up this obstacle in docs/operate/troubleshooting.md.";
+        if (obstacle.equals("peer_settings")) {
+            problem = "broker group " + name + " deletes no messages until it has copied the settings of the other"
+                    + " broker groups, for at most an hour.";
+            advice = "Start them, or make their admin ports reachable. If one is permanently lost, run"
+                    + " 'argosy broker-group forget NAME'.";
+        }
+        return new HealthIssue(
+                HealthIssueKind.RETENTION_BLOCKED,
+                name,
+                problem,
+                advice,
+                JsonDocuments.newObject().put("obstacle", obstacle));
     }
 
     private static HealthIssue topicIssue(HealthIssueKind kind, GaugeValue gauge, String rest) {
