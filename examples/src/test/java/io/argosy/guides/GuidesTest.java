@@ -143,7 +143,7 @@ final class GuidesTest {
         for (String name : Manual.chinesePages()) {
             assertThat(Files.readString(Page.ROOT.resolve(name)))
                     .as(name)
-                    .doesNotContain("消费者组", "主副本", "从副本", "特性级别", "稍后再来", "延迟消息", "偏移量", "主从切换", "故障转移");
+                    .doesNotContain("消费者组", "主副本", "从副本", "主节点", "从节点", "特性级别", "稍后再来", "延迟消息", "偏移量", "主从切换", "故障转移");
         }
     }
 
