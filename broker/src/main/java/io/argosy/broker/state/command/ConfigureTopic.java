@@ -37,13 +37,6 @@ public record ConfigureTopic(
                 .flip();
     }
 
-    /** Returns whether the payload, of any command, copies a topic's settings from another broker group. */
-    public static boolean isCopy(ByteBuffer payload) {
-        return payload.remaining() >= HEADER_BYTES
-                && payload.get(payload.position()) == Kind.CONFIGURE.code()
-                && CommandCodec.isSettingsFromOtherBrokerGroup(payload);
-    }
-
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE command of a topic and of a known version */
     public static ConfigureTopic decode(ByteBuffer payload) {
         boolean copy = CommandCodec.isSettingsFromOtherBrokerGroup(payload);

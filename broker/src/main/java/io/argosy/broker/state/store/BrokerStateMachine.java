@@ -1,7 +1,6 @@
 package io.argosy.broker.state.store;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -197,8 +196,7 @@ public final class BrokerStateMachine implements StateMachine {
      */
     @Override
     public boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
-        return payload.hasRemaining()
-                && (SPACE_FREEING_CODES.contains(payload.get(payload.position())) || ConfigureTopic.isCopy(payload));
+        return payload.hasRemaining() && SPACE_FREEING_CODES.contains(payload.get(payload.position()));
     }
 
     private void onDiskFull(NoSpaceException failure) {
