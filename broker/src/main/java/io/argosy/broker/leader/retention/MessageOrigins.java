@@ -3,9 +3,11 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.history.MessageScanner;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.group.OffsetSet;
+import io.argosy.broker.state.queue.OutdatedRangeException;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.wire.name.DeadLetterProperties;
@@ -111,7 +113,11 @@ final class MessageOrigins {
             for (int scans = 0; scans < SCANS_PER_CALL_MAX && unexaminedCount(endOffsets) > 0; scans++) {
                 scanner.scan(topic, nextOffsets, (queueId, offset, message) -> add(topic, queueId, offset, message));
             }
-        } catch (IOException | CorruptEntryException | TrimmedException e) {
+        } catch (IOException
+                | CorruptEntryException
+                | TrimmedException
+                | NotCommittedException
+                | OutdatedRangeException e) {
             // The messages stay unexamined, which protects them, and the next measurement tries again.
             log.debug("cannot read the origins of messages topic={} cause={}", topic.name(), e.toString());
         }

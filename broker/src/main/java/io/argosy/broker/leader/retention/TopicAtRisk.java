@@ -91,10 +91,12 @@ public record TopicAtRisk(
         if (limit.filter(found -> nearlyFills(found.usedBytes(), shareBytes)).isPresent()) {
             return Optional.of(new TopicAtRisk(backlog, shareBytes, isProtected, Consequence.REJECTS_SENDS, largest));
         }
-        if (limit.isEmpty() && wasCut.test(backlog.topic())) {
+        boolean canLoseUnread = !TopicBacklog.hasUndeletableMessages(backlog.topic())
+                && backlog.charges().isEmpty();
+        if (canLoseUnread && wasCut.test(backlog.topic())) {
             return Optional.of(new TopicAtRisk(backlog, shareBytes, false, Consequence.DELETES_UNREAD, largest));
         }
-        if (limit.isEmpty()
+        if (canLoseUnread
                 && backlog.hasUnread()
                 && (!isProtected || nearlyFills(backlog.unreadBytes(), shareBytes))
                 && (hasHistoryFiles || usedRatio >= LOG_WARN_RATIO)) {

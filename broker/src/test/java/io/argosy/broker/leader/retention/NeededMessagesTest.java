@@ -86,6 +86,12 @@ class NeededMessagesTest extends GatedHistoryFixture {
         assertThat(messages(holder)).hasSize(moved);
         assertThat(rejection(ledger).orElseThrow())
                 .contains("topic ledger", "dead letters", "argosy dlq redrive payers", "argosy topic truncate");
+        SpacePolicy policy = leader.spaceMonitor(LogCapacity.fixed(LIMIT_BYTES), group -> false)
+                .refresh();
+        assertThat(TopicAtRisk.find(policy, 0.7))
+                .extracting(risk -> risk.topic().name() + " " + risk.consequence())
+                .contains("ledger REJECTS_SENDS")
+                .doesNotContain(DEAD_LETTERS + " DELETES_UNREAD");
         truncate(holder, 0, 100);
         assertThat(rejection(ledger)).isEmpty();
     }
