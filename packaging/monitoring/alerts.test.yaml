@@ -444,6 +444,23 @@ tests:
       - alertname: ArgosyUnreadMessagesExpireSoon
         eval_time: 12m
         exp_alerts: []
+  - name: ArgosyConsumerGroupExpiresSoon
+    interval: 1m
+    input_series:
+      - series: 'argosy_group_absence_ratio{job="argosy",instance="a:1",group="audit"}'
+        values: 0.75 0.76x6 stale
+    alert_rule_test:
+      - alertname: ArgosyConsumerGroupExpiresSoon
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyConsumerGroupExpiresSoon
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: "audit", severity: warning}
+            exp_annotations: {summary: "Consumer group audit has no consumers, and its unread messages soon lose their protection"}
+      - alertname: ArgosyConsumerGroupExpiresSoon
+        eval_time: 9m
+        exp_alerts: []
   - name: ArgosyCompactionFailed
     interval: 1m
     input_series:

@@ -202,6 +202,12 @@ groups:
           severity: warning
         annotations:
           summary: "Unread messages of {{ $labels.topic }} are near the end of their retention period"
+      - alert: ArgosyConsumerGroupExpiresSoon
+        expr: max without (instance) (argosy_group_absence_ratio) > 0.75
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer group {{ $labels.group }} has no consumers, and its unread messages soon lose their protection"
       - alert: ArgosyCompactionFailed
         expr: max without (instance) (argosy_topic_compaction_failed) == 1
         for: 5m

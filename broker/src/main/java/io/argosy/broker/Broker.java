@@ -220,6 +220,7 @@ public final class Broker implements AutoCloseable {
                         .latestPolicy()
                         .map(SpacePolicy::backlogs)
                         .orElse(List.of()),
+                leader.consumerGroupExpiry()::absenceRatios,
                 state.queues()::isExpirySuspended,
                 replica.context.clock)));
         metrics.registerCounter(

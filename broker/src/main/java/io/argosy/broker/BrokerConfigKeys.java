@@ -307,8 +307,8 @@ final class BrokerConfigKeys {
             ConfigValueType.duration(Duration.ZERO, TopicLimits.RETENTION_MAX),
             GROUP_EXPIRY_DEFAULT,
             "Time without consumers or progress after which a consumer group no longer protects its"
-                    + " unread messages from a lack of space. Its settings and offsets"
-                    + " are kept. 0s means never");
+                    + " unread messages from a lack of space, except in topics with whenFull: refuse. Its offsets"
+                    + " are kept while an unread message is stored or counted as lost. 0s means never");
 
     static final ConfigKey<Long> STATE_STORE_MEMORY = ConfigKey.of(
             "memory.stateBytes",

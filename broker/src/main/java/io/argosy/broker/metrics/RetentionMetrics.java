@@ -30,6 +30,7 @@ public final class RetentionMetrics {
     public record Sources(
             Supplier<RetentionStatus> status,
             Supplier<List<TopicBacklog>> backlogs,
+            Supplier<Map<String, Double>> absenceRatios,
             LongPredicate isExpirySuspended,
             InstantSource clock) {}
 
@@ -78,6 +79,11 @@ public final class RetentionMetrics {
                 "topic",
                 "Age of the oldest unread message, divided by the retention",
                 this::unreadAgeRatios);
+        add(
+                "argosy_group_absence_ratio",
+                "group",
+                "Time for which a consumer group has had no consumers, divided by the expiry period",
+                sources.absenceRatios);
         for (CompactionIssue issue : CompactionIssue.values()) {
             add(
                     "argosy_topic_compaction_" + labelOf(issue),

@@ -34,6 +34,7 @@ final class RetentionMetricsTest {
             new RetentionMetrics.Sources(
                     () -> status,
                     new TopicBacklogs(leader.state, group -> false, leader.clock, () -> 0)::measureAll,
+                    Map::of,
                     millis -> isExpirySuspended,
                     leader.clock));
 

@@ -116,6 +116,7 @@ final class HealthIssueCoverageTest {
             entry("LIMIT_FALLS_SOON", "ill"),
             entry("RETENTION_BLOCKED", "ill"),
             entry("UNREAD_EXPIRING", "ledger"),
+            entry("GROUP_EXPIRING", "audit"),
             entry("COMPACTION_FAILED", "failed"),
             entry("COMPACTION_OVERDUE", "overdue"),
             entry("COMPACTION_PAUSED", "paused"),

@@ -360,6 +360,8 @@ public final class UnhealthyCluster implements AutoCloseable {
                 "argosy_topic_unread_age_ratio",
                 "ledger",
                 share * limits.applyAsDouble("ArgosyUnreadMessagesExpireSoon")));
+        gauges.add(gauge(
+                "argosy_group_absence_ratio", "audit", share * limits.applyAsDouble("ArgosyConsumerGroupExpiresSoon")));
         gauges.add(gauge("argosy_log_capacity_bytes", "", 1000));
         gauges.add(gauge("argosy_log_capacity_low", "", Math.floor(share)));
         gauges.add(gauge("argosy_log_limit_pending_bytes", "", 1000 * Math.floor(share)));

@@ -290,6 +290,11 @@ public final class MetricCatalog {
                     "largest_topic",
                     "topic"),
             gauge(
+                    "argosy_group_absence_ratio",
+                    "Time for which a consumer group has had no consumers, divided by group.expiry. Lists up to 1,000 consumer groups"
+                            + " from 0.75 until their expiry ends the protection of unread messages (leader only)",
+                    "group"),
+            gauge(
                     "argosy_topic_unread_age_ratio",
                     "Age of the oldest unread message, divided by the retention; it expires at 1. This and the next three metrics"
                             + " list up to 1,000 topics whose value is above 0 (leader only)",

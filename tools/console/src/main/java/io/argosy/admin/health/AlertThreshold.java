@@ -29,6 +29,8 @@ public enum AlertThreshold {
     STANDBY_LAG_SECONDS(300, "ArgosyStandbyLags"),
     /** The fraction of its retention after which an unread message is reported. */
     UNREAD_AGE_SHARE(0.75, "ArgosyUnreadMessagesExpireSoon"),
+    /** The fraction of group.expiry after which a consumer group without consumers is reported. */
+    GROUP_ABSENCE_SHARE(0.75, "ArgosyConsumerGroupExpiresSoon"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
     KAFKA_TRANSACTION_SECONDS(600, "ArgosyKafkaTransactionOld"),
     /** The average wait for a retry at which the alert fires. The built-in health checks report every pending retry. */

@@ -74,6 +74,7 @@ public enum HealthIssueKind {
     LIMIT_FALLS_SOON(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyStorageLimitFallsSoon"),
     RETENTION_BLOCKED(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyRetentionBlocked"),
     UNREAD_EXPIRING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyUnreadMessagesExpireSoon"),
+    GROUP_EXPIRING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyConsumerGroupExpiresSoon"),
     COMPACTION_FAILED(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCompactionFailed"),
     COMPACTION_OVERDUE(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCompactionOverdue"),
     TOPIC_AT_RISK(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyTopicAtRisk"),

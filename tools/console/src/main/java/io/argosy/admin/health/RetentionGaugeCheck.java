@@ -35,6 +35,17 @@ record RetentionGaugeCheck(ObservedReplica observed, DescribeReplicaResponse sta
                             .withDetail("percent", (double) percent));
                 }
             }
+            case "argosy_group_absence_ratio" -> {
+                if (gauge.getValue() > AlertThreshold.GROUP_ABSENCE_SHARE.value()) {
+                    issues.add(new HealthIssue(
+                                    HealthIssueKind.GROUP_EXPIRING,
+                                    gauge.getLabel(),
+                                    "consumer group " + gauge.getLabel()
+                                            + " has no consumers and expires soon, after which a full"
+                                            + " storage can delete its unread messages. Start its consumers, or give its topics --when-full refuse")
+                            .withDetail("percent", (double) Math.round(100 * gauge.getValue())));
+                }
+            }
             case "argosy_topic_compaction_failed" ->
                 issues.add(topicIssue(
                         HealthIssueKind.COMPACTION_FAILED,

@@ -30,6 +30,7 @@ const words = {
   NO_LEADER: ['{t} has no leader', '{t} 没有主节点', () => ['选不出主节点，消息无法收发：需要多数副本在线并能互相连接。', `请启动已停止的副本。只有永久丢失的磁盘过多时，才用 argosy raft recover 以剩下的副本继续。${details}`]],
   NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['该副本或多数副本的日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
   TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}，${shrink(t)}`]
+    : t.deadLetters ? [`消费组 ${t.group} 的死信已用完主题 ${t.topic} 的份额。`, `请调大 ${limits[t.limit]}，或重新投递死信：${argosy('dlq', 'redrive', ...positional(t.group))}`]
     : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limits[t.limit]}。`])],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
     : [`已有 ${duration(t.silentMillis / 1000)}没有应答主节点。没有丢失消息；${t.spare ? `还可以承受 ${t.spare} 个副本故障` : '再有一个副本故障，写入就会停止'}。`, t.runs ? '它仍在运行：请检查它与其他副本之间的网络。' : '请启动它，或检查它的机器。'])],
@@ -89,6 +90,7 @@ const words = {
   LIMIT_FALLS_SOON: ['The storage limit of {t} falls within an hour', '{t} 的存储上限将在一小时内降低', t => [`上限降到 ${size(t.limitBytes)} 后，仍然需要的消息会被删除，或者发送会被拒绝。`, '请让消费者追上进度，或调高 raft.maxBytes 并对每个副本运行 argosy raft reload。']],
   RETENTION_BLOCKED: ['{t} cannot free space', '{t} 无法释放空间', t => [`障碍是 ${t.obstacle}。`, '请在 docs/zh/operate/troubleshooting.md 中查找该障碍。']],
   UNREAD_EXPIRING: ['Unread messages of {t} expire soon', '{t} 的未读消息即将过期', t => [`它们的存储时间已达到保留时间的 ${t.percent}%。`, '请消费或重新投递它们，或调大该主题的 --retention。']],
+  GROUP_EXPIRING: ['Consumer group {t} expires soon', '消费组 {t} 即将过期', t => [`它没有消费者的时间已达到 group.expiry 的 ${t.percent}%，过期后存储写满时会删除它的未读消息。`, '请启动它的消费者，或为它的主题设置 --when-full refuse。']],
   COMPACTION_FAILED: ['{t} cannot be compacted', '{t} 压实失败', () => ['主节点每分钟重试一次。', '原因见主节点的运行日志。']],
   COMPACTION_OVERDUE: ['The compaction of {t} is overdue', '{t} 的压实已逾期', () => ['压实到期已超过 30 分钟，仍未完成。', '请检查主节点的磁盘和 CPU 负载。']],
   COMPACTION_PAUSED: ['The compaction of {t} is paused', '{t} 的压实已暂停', () => ['恢复备份或强制恢复后的一天内，只在需要空间时才压实。', '']],
