@@ -80,6 +80,7 @@ final class PullAndOffsetHandler {
     private final OffsetMessageIds offsetMessageIds;
     private final QueueBoundsLookup queueBounds;
     private final MessageTraces traces;
+    private final LongConsumer broadcastSkips;
     private final InstantSource clock;
     private final PendingOffsetCommits pendingCommits = new PendingOffsetCommits();
 
@@ -89,7 +90,9 @@ final class PullAndOffsetHandler {
             OffsetMessageIds offsetMessageIds,
             QueueBoundsLookup queueBounds,
             MessageTraces traces,
+            LongConsumer broadcastSkips,
             InstantSource clock) {
+        this.broadcastSkips = broadcastSkips;
         this.clock = clock;
         this.selfId = selfId;
         this.routes = routes;
@@ -249,7 +252,7 @@ final class PullAndOffsetHandler {
      *
      * <p>A broadcast consumer, which keeps its offsets in a local file, gets {@link RemotingResponseCode#NO_MATCHING_MESSAGE}
      * instead. That code makes it continue at the offset in the response. After MOVED, it would reread its file, and
-     * then either use the same invalid offset or start at the end.
+     * then either use the same invalid offset or start at the end. It therefore sees no error, and the broker counts its loss.
      *
      * <p>A broadcast consumer whose offset is beyond the end is sent to the queue's first message. Its offset comes
      * from a deleted topic of the same name, so it has seen none of the retained messages.
@@ -257,7 +260,11 @@ final class PullAndOffsetHandler {
     private void respondOutOfRange(RemotingRequest request, long nearest) {
         if (RemotingClientSessions.of(request).isBroadcast(request.stringField("consumerGroup"))) {
             long first = offsetBoundsOf(request).min();
-            boolean trimmed = nearest > request.longField("queueOffset");
+            long skipped = nearest - request.longField("queueOffset");
+            boolean trimmed = skipped > 0;
+            if (trimmed) {
+                broadcastSkips.accept(skipped);
+            }
             respond(request, RemotingResponseCode.NO_MATCHING_MESSAGE, trimmed ? nearest : Math.min(nearest, first));
         } else {
             respond(request, OFFSET_MOVED, nearest);

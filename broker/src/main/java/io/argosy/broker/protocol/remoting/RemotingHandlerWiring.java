@@ -26,9 +26,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -40,6 +42,7 @@ public final class RemotingHandlerWiring {
      * The broker components that the remoting handlers need, beyond those shared with name servers.
      *
      * @param selfId the ID of this replica
+     * @param broadcastSkips counts the deleted offsets that broadcast consumers pass without an error
      * @param openTransactions supplies the topics with open transactions, by producer group
      * @param maxAttemptsLookup returns the maximum delivery attempts of a consumer group, given its full name
      * @param priorityFactorLookup returns the priority factor of a consumer group, given its full name
@@ -51,6 +54,7 @@ public final class RemotingHandlerWiring {
             String brokerGroup,
             QueueBoundsLookup queueBounds,
             TrafficMeters meters,
+            LongConsumer broadcastSkips,
             Supplier<Map<String, Set<String>>> openTransactions,
             OffsetIdTopicNumbers topicNumbers,
             MessageLookupSource lookupSource,
@@ -76,11 +80,18 @@ public final class RemotingHandlerWiring {
                 ClusterSecret secret,
                 Supplier<ServerServiceDefinition> adminService,
                 TopicRegistrationWaiter nameServers) {
+            AtomicLong broadcastSkips = new AtomicLong();
+            services.metrics()
+                    .registerCounter(
+                            "argosy.broadcast.skipped",
+                            "Deleted offsets that RocketMQ broadcast consumers have skipped",
+                            broadcastSkips::get);
             return new Dependencies(
                     services.self().value(),
                     services.group(),
                     bounds,
                     meters,
+                    broadcastSkips::addAndGet,
                     transactions::openTransactions,
                     new AppliedTopicNumbers(services.group(), services.topics(), services.features()),
                     finder,
@@ -135,7 +146,13 @@ public final class RemotingHandlerWiring {
                 routes, clients, ids, senders, retries, dependencies.admission, dependencies.traces, clock);
         RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.admission, clock);
         PullAndOffsetHandler pulling = new PullAndOffsetHandler(
-                dependencies.selfId, routes, ids, dependencies.queueBounds, dependencies.traces, clock);
+                dependencies.selfId,
+                routes,
+                ids,
+                dependencies.queueBounds,
+                dependencies.traces,
+                dependencies.broadcastSkips,
+                clock);
         RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.auditLog());
         MessageSearchHandler searches = new MessageSearchHandler(
                 dependencies.lookupSource, ids, isLeader, keys, audit, dependencies.traces, clock);

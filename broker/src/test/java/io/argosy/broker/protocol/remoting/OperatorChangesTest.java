@@ -193,6 +193,17 @@ class OperatorChangesTest {
 
         assertThat(response.code()).isEqualTo(RemotingResponseCode.NO_MATCHING_MESSAGE);
         assertThat(response.fields()).containsEntry("nextBeginOffset", "0");
+        assertThat(server.broadcastSkips).hasValue(0);
+    }
+
+    @Test
+    void deletedOffsetsAreAnErrorOrAreCountedForABroadcastConsumer() throws IOException {
+        Map<String, String> pull = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "2");
+        assertThat(client.call(11, pull, "").code()).isEqualTo(RemotingResponseCode.OFFSET_MOVED);
+        client.call(34, Map.of(), heartbeat("\"messageModel\":\"BROADCASTING\""));
+
+        assertThat(client.call(11, pull, "").fields()).containsEntry("nextBeginOffset", "5");
+        assertThat(server.broadcastSkips).hasValue(3);
     }
 
     @Test

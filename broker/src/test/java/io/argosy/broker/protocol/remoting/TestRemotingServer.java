@@ -35,6 +35,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -142,6 +143,7 @@ final class TestRemotingServer implements AutoCloseable {
         }
     };
 
+    final AtomicLong broadcastSkips = new AtomicLong();
     final RemotingDispatcher dispatcher;
     final RemotingClientRegistry clients;
     final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
@@ -182,6 +184,7 @@ final class TestRemotingServer implements AutoCloseable {
                         "g1",
                         (topic, queueId) -> new QueueBoundsLookup.Bounds(0, 0),
                         new TrafficMeters(topic -> 500, TreeMap::new),
+                        broadcastSkips::addAndGet,
                         Map::of,
                         NO_TOPICS,
                         finder,

@@ -313,6 +313,10 @@ public final class MetricCatalog {
                     "Messages deleted while the topic had no consumer group, or from a dead-letter queue before its"
                             + " first redrive",
                     "topic"),
+            counter(
+                    "argosy_broadcast_skipped_total",
+                    "Deleted offsets that RocketMQ broadcast consumers have skipped at this replica, unless they were cut"
+                            + " for space and counted as a loss. These consumers get no error"),
             gauge(
                     "argosy_waiting_messages",
                     "Delayed messages that are not due yet, plus messages of open transactions"),
