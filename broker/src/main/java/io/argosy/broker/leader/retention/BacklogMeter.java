@@ -78,7 +78,9 @@ final class BacklogMeter {
             if (first == null) {
                 continue;
             }
-            MessagePosition unread = find(firstUnread, queueId, Math.max(first.offset(), slowest.offset(queueId)));
+            // A read_uncommitted consumer can commit past an open transaction, which a cut would abort.
+            long readOffset = Math.min(slowest.offset(queueId), queues.stableOffset(topicId, queueId));
+            MessagePosition unread = find(firstUnread, queueId, Math.max(first.offset(), readOffset));
             // The end is 0 if the topic was deleted permanently in the meantime.
             long endBytes = queues.cumulativeQueueBytes(topicId, queueId);
             retainedBytes += Math.max(0, endBytes - first.queueBytesBefore());

@@ -187,6 +187,18 @@ class FinishedMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
+    void openRecordsStayUnreadAfterAConsumerGroupHasCommittedPastThem() {
+        int payments = createTopic("payments", REFUSE);
+        transactions.send(transactions.begin(transactions.init("open")), 0, "a", "b");
+
+        change("uncommitted", payments, new ProgressChange.PullCommitted(2));
+
+        assertThat(backlog(payments).undeletableBytes())
+                .isEqualTo(backlog(payments).retainedBytes())
+                .isPositive();
+    }
+
+    @Test
     void readMessagesOfALongRetentionStayBehindAnUnreadOneUnlessTheirTopicIsTheLargest() {
         int ledger = createTopic("ledger", 1, Duration.ofDays(3650), REFUSE);
         store(ledger, 1);
