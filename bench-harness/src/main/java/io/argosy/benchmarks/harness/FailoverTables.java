@@ -156,14 +156,10 @@ final class FailoverTables {
         }
         beginTable(
                 translate("Leader kill with many clients", "大量客户端连接时终止 Leader"),
-                translate(
-                        "Clients | Fewest clients that sent again | Longest pause",
-                        "客户端数 | 恢复发送的最少客户端数 | 最长暂停"));
+                translate("Clients | Fewest clients that sent again | Longest pause", "客户端数 | 恢复发送的最少客户端数 | 最长暂停"));
         part.stream()
-                .collect(Collectors.groupingBy(
-                        FailoverTables::describeClients,
-                        LinkedHashMap::new,
-                        Collectors.toList()))
+                .collect(
+                        Collectors.groupingBy(FailoverTables::describeClients, LinkedHashMap::new, Collectors.toList()))
                 .forEach((clients, trials) -> {
                     long sent = trials.stream()
                             .mapToLong(run -> run.path("sent").asLong())
@@ -200,11 +196,11 @@ final class FailoverTables {
     private void endTable(List<JsonNode> part) {
         JsonNode line = part.get(0);
         String source = translate(
-                "`scripts/bench-failover.sh --parts %s` ran on %s.", "由 `scripts/bench-failover.sh --parts %s` 测得（%s）。");
+                "`scripts/bench-failover.sh --parts %s` ran on %s.",
+                "由 `scripts/bench-failover.sh --parts %s` 测得（%s）。");
         text.append('\n')
                 .append(source.formatted(
-                        line.path("part").asText(),
-                        line.path("machine").asText()))
+                        line.path("part").asText(), line.path("machine").asText()))
                 .append("\n\n");
     }
 

@@ -49,8 +49,7 @@ record HostsTables(Map<List<String>, List<JsonNode>> rows) {
         rows.values().forEach(rounds -> text.append(formatRounds(rounds, formatRatio(rounds))));
         String setup = language.selectTranslation("- Machine: %s, %s cores.\n", "- 机器：%s，%s 核。\n");
         text.append('\n');
-        lines().map(line -> format(
-                        setup, texts(line, "processor", "cores").toArray()))
+        lines().map(line -> format(setup, texts(line, "processor", "cores").toArray()))
                 .distinct()
                 .forEach(text::append);
         return text.toString();

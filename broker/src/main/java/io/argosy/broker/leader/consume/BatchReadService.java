@@ -195,7 +195,9 @@ final class BatchReadService implements BatchReader {
 
         private Optional<Result> offsetOutOfRangeResult(Bounds bounds, Sink sink) {
             long start = bounds.minOffset();
-            if (offset < start && reader.state.queues().isCountedCutFrom(topicId, queueId, offset) && sink.skipTo(start)) {
+            if (offset < start
+                    && reader.state.queues().isCountedCutFrom(topicId, queueId, offset)
+                    && sink.skipTo(start)) {
                 position.recordRead(offset, start);
                 return Optional.of(new Result(Optional.empty(), start, bounds, false));
             }

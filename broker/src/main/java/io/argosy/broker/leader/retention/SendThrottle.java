@@ -49,7 +49,8 @@ public final class SendThrottle {
     private long delayedCount;
 
     /** @param allowedBytesPerSecond see {@link LogSpaceGate#allowedBytesPerSecond} */
-    SendThrottle(IntFunction<OptionalLong> allowedBytesPerSecond, ExcessListener excessListener, MonotonicScheduler timers) {
+    SendThrottle(
+            IntFunction<OptionalLong> allowedBytesPerSecond, ExcessListener excessListener, MonotonicScheduler timers) {
         this.excessListener = excessListener;
         this.allowedBytesPerSecond = allowedBytesPerSecond;
         this.timers = timers;

@@ -135,7 +135,8 @@ public final class SettingsCopyWait {
     }
 
     private void update() {
-        // Updates are less than a second apart. The time of a pause must not count as waiting, because nothing was attempted.
+        // Updates are less than a second apart. The time of a pause must not count as waiting, because nothing was
+        // attempted.
         boolean wasPaused = hasElapsed(COPY_AGE_MAX, lastUpdateNanos);
         lastUpdateNanos = nanoClock.getAsLong();
         LeadershipView.View view = leadership.view();

@@ -61,8 +61,10 @@ public final class PeerSettingsCopier {
     }
 
     private CompletableFuture<Coverage> copyFromResponsivePeers(ClusterView view) {
-        List<String> leaders =
-                view.peers().stream().filter(Peer::responsive).map(Peer::address).toList();
+        List<String> leaders = view.peers().stream()
+                .filter(Peer::responsive)
+                .map(Peer::address)
+                .toList();
         if (leaders.isEmpty()) {
             return CompletableFuture.completedFuture(Coverage.NONE);
         }

@@ -156,7 +156,8 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
             case STAGE -> BranchOutcome.of(branches.stage(command, logIndex, nowMillis));
             case COMMIT, ABORT -> BranchOutcome.of(branches.end(command, logIndex, nowMillis));
             case FINISH, FINISH_SPLIT -> finish(command);
-            case ASK, REPORT_LOSS, REQUEST_ABORT -> throw new IllegalArgumentException(command.step() + " is never stored");
+            case ASK, REPORT_LOSS, REQUEST_ABORT ->
+                throw new IllegalArgumentException(command.step() + " is never stored");
         };
     }
 

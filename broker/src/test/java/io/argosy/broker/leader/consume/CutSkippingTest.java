@@ -5,15 +5,15 @@ import static io.argosy.broker.leader.consume.RecordReadFixture.queueAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
-import io.argosy.broker.state.records.TestRecordBatch;
-import io.argosy.raft.ReplicaId;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.Cause;
+import io.argosy.broker.state.records.TestRecordBatch;
+import io.argosy.raft.ReplicaId;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -61,7 +61,8 @@ final class CutSkippingTest {
     private void assertSkipsFrom(long lowest) {
         long start = broker.leader.queues.minOffset(TOPIC_ID, 0);
         String retained = String.join(
-                " ", LongStream.range(start, 10).mapToObj(offset -> offset + "x").toList());
+                " ",
+                LongStream.range(start, 10).mapToObj(offset -> offset + "x").toList());
         for (long offset = 0; offset <= start; offset++) {
             assertThat(broker.fetch(queueAt(0, offset)).outcome())
                     .as("fetch from offset %d", offset)

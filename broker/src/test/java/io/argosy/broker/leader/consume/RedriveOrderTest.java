@@ -167,7 +167,8 @@ final class RedriveOrderTest extends ConsumerGroupFixture {
                                 .toByteString())
                         .toList();
                 int bytes = messages.stream().mapToInt(ByteString::size).sum();
-                var batch = new PublishBatch.Builder(TOPIC_ID, queueId, loop.millis(), ClientHash.NONE, PER_QUEUE, bytes);
+                var batch =
+                        new PublishBatch.Builder(TOPIC_ID, queueId, loop.millis(), ClientHash.NONE, PER_QUEUE, bytes);
                 messages.forEach(message -> batch.add(message.asReadOnlyByteBuffer(), 0, message.size(), 0));
                 yield batch.build().encode();
             }

@@ -17,8 +17,10 @@ class SendThrottleTest {
     private boolean trimIsDue = true;
     private long freeBytes = 300 * MIB;
     private int inFlight;
-    private final SendThrottle throttle =
-            new SendThrottle(topicId -> trimIsDue ? OptionalLong.of(freeBytes / 4) : OptionalLong.empty(), (topicId, hasLongestDelay) -> {}, timers);
+    private final SendThrottle throttle = new SendThrottle(
+            topicId -> trimIsDue ? OptionalLong.of(freeBytes / 4) : OptionalLong.empty(),
+            (topicId, hasLongestDelay) -> {},
+            timers);
 
     /** Sends 1 MiB per interval to topic 1, with at most 16 MiB in flight. */
     private void produce(int seconds, int intervalMillis) {
@@ -68,7 +70,8 @@ class SendThrottleTest {
 
     @Test
     void topicWithALowRateOfItsOwnBarelyDelaysABusierOne() {
-        var paced = new SendThrottle(topicId -> OptionalLong.of(topicId == 1 ? MIB : 1000 * MIB), (topicId, hasLongestDelay) -> {}, timers);
+        var paced = new SendThrottle(
+                topicId -> OptionalLong.of(topicId == 1 ? MIB : 1000 * MIB), (topicId, hasLongestDelay) -> {}, timers);
         AtomicBoolean responded = new AtomicBoolean();
         paced.respond(1, MIB, () -> {});
 
