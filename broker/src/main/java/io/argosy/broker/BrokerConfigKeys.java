@@ -276,20 +276,20 @@ final class BrokerConfigKeys {
             ConfigValueType.oneOf(Toggle.class),
             Toggle.AUTO,
             "Whether a Kafka consumer continues with the oldest remaining record after a deletion for lack of space,"
-                    + " instead of applying auto.offset.reset. auto is true unless the cluster has run a feature level"
-                    + " below 22. Use the same value on all replicas");
+                    + " instead of applying auto.offset.reset. auto is true unless the upgrade notes say to set"
+                    + " it. Use the same value on all replicas");
     static final ConfigKey<Toggle> TOPIC_KAFKA_MAX_MESSAGE_BYTES = ConfigKey.of(
             "topic.kafkaMaxMessageBytes",
             ConfigValueType.oneOf(Toggle.class),
             Toggle.AUTO,
             "Whether max.message.bytes in Kafka's admin requests takes effect, instead of being ignored. auto is true"
-                    + " unless the cluster has run a feature level below 22. Use the same value on all replicas");
+                    + " unless the upgrade notes say to set it. Use the same value on all replicas");
     static final ConfigKey<Boolean> TRACE_ENABLED = ConfigKey.of(
             "trace.enabled",
             ConfigValueType.bool(),
             TraceSettings.DEFAULT.enabled(),
             "Whether RocketMQ remoting clients with enableMsgTrace send message traces, like traceTopicEnable."
-                    + " Needs feature level 22. Use the same value on all brokers");
+                    + " Use the same value on all brokers");
     static final ConfigKey<Long> TRACE_MAX_BYTES = ConfigKey.of(
             "trace.maxBytes",
             ConfigValueType.bytes(MIB, 1024 * TIB),

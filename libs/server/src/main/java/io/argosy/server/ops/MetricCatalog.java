@@ -136,12 +136,12 @@ public final class MetricCatalog {
                     "Responses to sends that were delayed so that a trim can free space in time"),
             gauge(
                     "argosy_reserve_pool_bytes",
-                    "Space that the reserves and the smallest unread backlogs may keep together; 0 below feature level 16"),
+                    "Space that the reserves and the smallest unread backlogs may keep together"),
             gauge("argosy_reserve_pool_used_bytes", "Unread bytes within the reserves and of the smallest backlogs"),
             gauge(
                     "argosy_topic_stored_bytes",
-                    "The topic's part of the log and the history files. This and the next six metrics need feature"
-                            + " level 16, and cover the 10,000 topics with the most stored bytes",
+                    "The topic's part of the log and the history files. This and the next six metrics cover"
+                            + " the 10,000 topics with the most stored bytes",
                     "topic"),
             gauge("argosy_topic_retained_bytes", "Size of the topic's messages that can be read", "topic"),
             gauge(
