@@ -164,7 +164,8 @@ public final class ConsumerGroupExpiry {
                     group);
         }
         long warnedNanos = nowNanos - warnedSinceNanos.getOrDefault(group, nowNanos);
-        return ratio < 1 || warnedNanos < Math.min(WARNING_TIME_MIN.toNanos(), (1 - WARNING_RATIO) * expiry.toNanos());
+        long restNanos = (long) ((1 - WARNING_RATIO) * expiry.toNanos());
+        return ratio < 1 || warnedNanos < Math.min(WARNING_TIME_MIN.toNanos(), restNanos);
     }
 
     private boolean hasUnreadMessagesAtRisk(String group) {
