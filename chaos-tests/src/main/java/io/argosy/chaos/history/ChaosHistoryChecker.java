@@ -380,6 +380,7 @@ public final class ChaosHistoryChecker {
      * @param whole whether all queues were read to the end; if false, missing messages are not reported
      */
     public synchronized Totals finish(Set<ChaosConsumerGroup> groups, boolean whole) {
+        trimTracker.countDeletedOffsets(table);
         for (OffsetJump jump : offsetJumps) {
             if (jump.offset > trimTracker.firstOffset(jump.queueKey)) {
                 anomalies.add(GuaranteeViolation.SKIPPED, jump.description, -1, 0);
@@ -433,6 +434,7 @@ public final class ChaosHistoryChecker {
      * @param accounted the group's count of messages deleted unread, plus all dead letters that it ever had
      */
     public synchronized void checkDeletions(ChaosConsumerGroup group, long accounted) {
+        trimTracker.countDeletedOffsets(table);
         int[] startMillis = {Integer.MAX_VALUE};
         IntStream.Builder missedSendMillis = IntStream.builder();
         table.forEach((first, block) -> {
@@ -467,6 +469,7 @@ public final class ChaosHistoryChecker {
 
     /** Returns the number of messages that the consumer groups have yet to receive, summed over the groups. */
     public synchronized long outstandingMessageCount(Set<ChaosConsumerGroup> groups) {
+        trimTracker.countDeletedOffsets(table);
         long[] count = new long[1];
         table.forEach((first, block) -> {
             for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {

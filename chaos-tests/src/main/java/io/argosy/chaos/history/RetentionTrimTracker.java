@@ -1,5 +1,6 @@
 package io.argosy.chaos.history;
 
+import java.util.EnumSet;
 import io.argosy.chaos.history.MessageHistoryTable.Block;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,6 +20,20 @@ final class RetentionTrimTracker {
     private final Set<Integer> emptiedQueueKeys = new HashSet<>();
     /** Retention has deleted no message that was sent after this time, except in emptied queues. */
     private int latestTrimmedSendTimeMillis;
+
+    /** The topics whose emptied queues have lost enough offsets to explain all newer missing messages, as of the last count. */
+    private final Set<ChaosTopic> explainedTopics = EnumSet.noneOf(ChaosTopic.class);
+
+    /** The accounts of one topic. A message is unplaced if its producer was told no offset. */
+    private static final class Balance {
+        /** The deleted offsets of all queues that belong to no known message. */
+        long freeOffsets;
+
+        long freeOffsetsInEmptiedQueues;
+
+        /** The unplaced messages that are missing, although they were sent after the last one that another queue has lost. */
+        long newerMissingMessages;
+    }
 
     void recordFirstOffset(int place, long offset) {
         if (offset > 0) {
@@ -46,6 +61,56 @@ final class RetentionTrimTracker {
         return firstOffsets.getOrDefault(place, 0L);
     }
 
+    /**
+     * An emptied queue bounds the number of its messages, but not their send times. Each deleted offset therefore explains one missing
+     * message. Call it before a series of calls of {@link #mayBeTrimmed}.
+     */
+    void countDeletedOffsets(MessageHistoryTable table) {
+        explainedTopics.clear();
+        for (ChaosTopic topic : ChaosTopic.values()) {
+            if (queueKeysOf(topic).anyMatch(emptiedQueueKeys::contains)) {
+                Balance balance = balanceOf(topic, table);
+                if (balance.newerMissingMessages <= Math.min(balance.freeOffsets, balance.freeOffsetsInEmptiedQueues)) {
+                    explainedTopics.add(topic);
+                }
+            }
+        }
+    }
+
+    private Balance balanceOf(ChaosTopic topic, MessageHistoryTable table) {
+        var balance = new Balance();
+        queueKeysOf(topic).forEach(key -> addFreeOffsets(balance, key, firstOffset(key)));
+        table.forEach((first, block) -> {
+            for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {
+                if (block.isSent(i) && block.kind(i).topic() == topic && block.kind(i) != ChaosMessageKind.PASSING) {
+                    addMessage(balance, block, i);
+                }
+            }
+        });
+        return balance;
+    }
+
+    private void addMessage(Balance balance, Block block, int i) {
+        if (block.queueKeys[i] != 0) {
+            if (isBelowFirstOffset(block, i)) {
+                addFreeOffsets(balance, block.queueKeys[i] - 1, -1);
+            }
+        } else if (block.storedCopyCounts[i] == 0 && block.mustBeDelivered(i) && !block.isUncommitted(i)) {
+            if (block.sendStartTimes[i] > latestTrimmedSendTimeMillis) {
+                balance.newerMissingMessages++;
+            } else if (block.kind(i).isEnqueuedImmediately()) {
+                balance.freeOffsets--;
+            }
+        }
+    }
+
+    private void addFreeOffsets(Balance balance, int queueKey, long count) {
+        balance.freeOffsets += count;
+        if (emptiedQueueKeys.contains(queueKey)) {
+            balance.freeOffsetsInEmptiedQueues += count;
+        }
+    }
+
     /** Returns whether retention may have deleted the message. */
     boolean mayBeTrimmed(Block block, int i) {
         if (firstOffsets.isEmpty()) {
@@ -53,11 +118,15 @@ final class RetentionTrimTracker {
         }
         return block.queueKeys[i] == 0
                 ? block.sendStartTimes[i] <= latestTrimmedSendTimeMillis
-                        || (block.isSent(i) && hasEmptiedQueue(block.kind(i).topic()))
-                : block.offsets[i] < firstOffset(block.queueKeys[i] - 1);
+                        || (block.isSent(i) && explainedTopics.contains(block.kind(i).topic()))
+                : isBelowFirstOffset(block, i);
     }
 
-    private boolean hasEmptiedQueue(ChaosTopic topic) {
-        return IntStream.range(0, topic.queues()).map(topic::queueKey).anyMatch(emptiedQueueKeys::contains);
+    private boolean isBelowFirstOffset(Block block, int i) {
+        return block.offsets[i] < firstOffset(block.queueKeys[i] - 1);
+    }
+
+    private static IntStream queueKeysOf(ChaosTopic topic) {
+        return IntStream.range(0, topic.queues()).map(topic::queueKey);
     }
 }

@@ -438,6 +438,21 @@ class ChaosHistoryCheckerTest {
         historyWithEmptiedQueue(ChaosTopic.FAILING).assertViolations(GuaranteeViolation.LOST, 1);
     }
 
+    @Test
+    void emptiedQueueExplainsNoMoreMissingMessagesThanItHadOffsets() {
+        HistoryBuilder events = historyWithEmptiedQueue(ChaosTopic.MAIN)
+                .sent(1, ChaosMessageKind.PLAIN, 5)
+                .add(HistoryEvent.stored(1, 6 * NANOS_PER_MILLI))
+                .delivered(SIMPLE, 1, 7, 8);
+
+        events.assertViolations(GuaranteeViolation.LOST, 2);
+    }
+
+    @Test
+    void offsetOfAKnownMessageInAnEmptiedQueueExplainsNoOtherMessage() {
+        historyWithEmptiedQueue(ChaosTopic.MAIN).normalHistory(1, 0).assertViolations(GuaranteeViolation.LOST, 1);
+    }
+
     private static HistoryBuilder historyWithEmptiedQueue(ChaosTopic topic) {
         HistoryBuilder events = new HistoryBuilder()
                 .sent(0, ChaosMessageKind.PLAIN, 1)
