@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.checker;
 
+import java.util.TreeMap;
 import io.argosy.broker.simulation.checker.SendChecker.SendRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,12 +22,15 @@ public final class HistoryChecker {
     private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends, expiry);
     private final ChosenIdChecker chosenIds = new ChosenIdChecker();
     private final KafkaChecker kafka = new KafkaChecker();
-    private final KafkaTransactionChecker transactions = new KafkaTransactionChecker(this::addTraceLine);
+    private final KafkaTransactionChecker transactions = new KafkaTransactionChecker(this::addTraceLine, this::count);
     private Optional<PriorityChecker> priorities = Optional.empty();
     private final BackupChecker backup = new BackupChecker();
     private final RetentionChecker retention = new RetentionChecker(deliveryChecker);
     private final CompactionChecker compaction = new CompactionChecker(() -> this.now, retention);
-    private final SpaceChecker space = new SpaceChecker(() -> this.now);
+    private final NeedModel needs = new NeedModel(() -> this.now);
+    private final SpaceChecker space = new SpaceChecker(() -> this.now, needs, this::count);
+    private final SilentLossChecker losses = new SilentLossChecker(() -> this.now, needs, space);
+    private final Map<String, Long> counts = new TreeMap<>();
     private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker, retention);
     private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
@@ -46,6 +50,15 @@ public final class HistoryChecker {
     /** Records an event of the broker group or its network, which appears in every trace. */
     public void recordEvent(String text) {
         addTraceLine(text);
+    }
+
+    /** Counts an event that shows what the history has exercised. */
+    public void count(String event) {
+        counts.merge(event, 1L, Long::sum);
+    }
+
+    public Map<String, Long> counts() {
+        return counts;
     }
 
     // ---- topics and groups
@@ -500,6 +513,7 @@ public final class HistoryChecker {
                 .findUndelivered(now)
                 .or(compaction::findUnfinished)
                 .or(space::findUnfinished)
+                .or(losses::findUnfinished)
                 .or(transactions::findUnfinished);
     }
 
@@ -529,6 +543,14 @@ public final class HistoryChecker {
 
     public CompactionChecker compaction() {
         return compaction;
+    }
+
+    public NeedModel needs() {
+        return needs;
+    }
+
+    public SilentLossChecker losses() {
+        return losses;
     }
 
     public SpaceChecker space() {

@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.checker;
 
+import java.util.function.Consumer;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -96,11 +97,12 @@ public final class KafkaTransactionChecker {
     /** By application, how many of its staged offsets a stable lookup has followed. */
     private final Map<String, Integer> lookedUpCounts = new HashMap<>();
 
-    private final Map<String, Long> counts = new TreeMap<>();
+    private final Consumer<String> eventCounter;
 
     /** @param trace takes an event and the application that it concerns */
-    KafkaTransactionChecker(BiConsumer<String, String> trace) {
+    KafkaTransactionChecker(BiConsumer<String, String> trace, Consumer<String> eventCounter) {
         this.trace = trace;
+        this.eventCounter = eventCounter;
     }
 
     public void addQueue(Queue queue, boolean isCompacted) {
@@ -117,11 +119,7 @@ public final class KafkaTransactionChecker {
 
     /** Counts an event that shows what the history has exercised. */
     public void count(String event) {
-        counts.merge(event, 1L, Long::sum);
-    }
-
-    public Map<String, Long> counts() {
-        return counts;
+        eventCounter.accept(event);
     }
 
     // ---- producers

@@ -66,7 +66,24 @@ public enum Rule {
             "A lack of space deletes only beyond 70% of the limit, never from a forever topic, and unread messages only from the largest topics."),
     RECLAIM_ORDER(
             "concepts/guarantees.md#retention",
-            "Space is reclaimed from deleted, expired, replaced and read messages before an unread one is cut or a small table is blocked."),
+            "Space is reclaimed from deleted, expired, replaced, acknowledged and aborted messages before a needed one is cut or a small table is blocked."),
+    LARGEST_FIRST(
+            "concepts/guarantees.md#retention",
+            "Only the largest topics lose unread messages, or read messages with a retention above ten days."),
+    UNDELETABLE(
+            "concepts/guarantees.md#retention",
+            "A lack of space deletes no unread message and no dead-letter message of a refuse or forever topic, however long a consumer group is absent."),
+    SHARE_ENFORCED(
+            "concepts/guarantees.md#retention",
+            "A refuse or forever topic rejects sends once its undeletable messages, including its dead-letter messages, fill its share."),
+    POSITION_KEPT(
+            "concepts/guarantees.md#retention",
+            "A consumer group with stored or counted unread messages continues at its offsets, after an absence and after a cut."),
+    NO_SILENT_SKIP(
+            "concepts/guarantees.md#retention", "A Kafka fetch skips only cuts that were counted as a loss."),
+    TXN_NOT_CUT(
+            "guides/kafka-transactions.md#rules",
+            "A lack of space aborts an open Kafka transaction exactly if it cuts its records."),
     MAJORITY_LIMIT(
             "concepts/guarantees.md#retention",
             "Messages are cut only if a majority of replicas has lacked the space for them throughout the grace period."),
@@ -103,7 +120,7 @@ public enum Rule {
             "For every consumer group, a message is acknowledged, skipped, dead-lettered, still stored, or counted as deleted."),
     NOT_BLOCKED(
             "concepts/retention.md#when-messages-are-deleted",
-            "A stalled consumer group on a topic with a reserve stops the sends to no other topic."),
+            "A topic stops accepting sends only if its own undeletable messages fill its reserve or share."),
     PULLED("concepts/guarantees.md#ordering", "A pull consumer receives every message of a queue, in order."),
     BACKOFF(
             "guides/retries-and-dlq.md#backoff-when-all-messages-fail",

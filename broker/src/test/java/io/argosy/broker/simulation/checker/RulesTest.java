@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.argosy.broker.simulation.checker.NeedModel.Settings;
 import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.CompactionChecker.Write;
@@ -32,6 +33,8 @@ class RulesTest {
 
     private static final Queue ORDERS = new Queue("orders", 0);
 
+    private static final Settings REFUSING = new Settings(Duration.ofDays(3), true);
+
     private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
             Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().onEntryFoundInJournal(1, false)),
             Map.entry(Rule.BACKUP_RETAINED, checker -> checker.backup().onGapReported(1, 2, 1_000)),
@@ -48,8 +51,44 @@ class RulesTest {
                 Queue read = new Queue("read", 0);
                 fill(checker, ORDERS, 50);
                 fill(checker, read, 30);
-                checker.space().onCommitted(read, 30);
+                acknowledge(checker, read, 30);
                 checker.setCurrentTime(10_000).space().onCut(Map.of(ORDERS, 10L), 10_000);
+            }),
+            Map.entry(Rule.LARGEST_FIRST, checker -> {
+                Queue ledger = new Queue("ledger", 0);
+                fill(checker, ORDERS, 66);
+                fill(checker, ledger, 10, new Settings(Duration.ofDays(3650), false));
+                acknowledge(checker, ledger, 10);
+                checker.setCurrentTime(10_000).space().onCut(Map.of(ledger, 10L), 10_000);
+            }),
+            Map.entry(Rule.UNDELETABLE, checker -> {
+                Queue deadLetters = new Queue("%DLQ%orders", 0);
+                fill(checker, ORDERS, 1, REFUSING);
+                fill(checker, deadLetters, 0);
+                acknowledge(checker, ORDERS, 0);
+                checker.space().onDeadLettered("orders", ORDERS, 0, deadLetters, 10_000, 0);
+                checker.space().onCut(Map.of(deadLetters, 1L), 1_000);
+            }),
+            Map.entry(Rule.SHARE_ENFORCED, checker -> fill(checker, ORDERS, 75, REFUSING)),
+            Map.entry(Rule.POSITION_KEPT, checker -> {
+                fill(checker, ORDERS, 2);
+                acknowledge(checker, ORDERS, 1);
+                checker.setCurrentTime(Duration.ofDays(8).toMillis()).losses().onPositionLost("orders", "");
+            }),
+            Map.entry(Rule.NO_SILENT_SKIP, checker -> {
+                fill(checker, ORDERS, 76);
+                acknowledge(checker, ORDERS, 20);
+                checker.setCurrentTime(10_000).space().onCut(Map.of(ORDERS, 16L), 10_000);
+                checker.losses().onSkipped(ORDERS, 3, 16);
+            }),
+            Map.entry(Rule.TXN_NOT_CUT, checker -> {
+                fill(checker, ORDERS, 0);
+                checker.needs().onTransactionBegun("t1");
+                checker.space().onStored(ORDERS, 10_000, 0, Optional.of("t1"));
+                fill(checker, ORDERS, 75);
+                checker.space().onCut(Map.of(ORDERS, 6L), 1_000);
+                checker.needs().onCommitRequested("t1");
+                checker.losses().onCommitted("t1");
             }),
             Map.entry(Rule.MAJORITY_LIMIT, checker -> {
                 fill(checker, ORDERS, 50);
@@ -465,10 +504,24 @@ class RulesTest {
 
     /** Stores messages that each take 1% of the capacity of three replicas. */
     private static void fill(HistoryChecker checker, Queue queue, int count) {
+        fill(checker, queue, count, new Settings(Duration.ofDays(3), false));
+    }
+
+    private static void fill(HistoryChecker checker, Queue queue, int count, Settings settings) {
         IntStream.rangeClosed(1, 3)
                 .forEach(replica -> checker.space().capacities().set(replica, 0, 1_000_000));
-        checker.space().addQueue(queue, Duration.ofDays(3));
-        IntStream.range(0, count).forEach(any -> checker.space().onStored(queue, 10_000, 0));
+        checker.needs().addTopic(queue.topic(), settings);
+        IntStream.range(0, count).forEach(any -> checker.space().onStored(queue, 10_000, 0, Optional.empty()));
+    }
+
+    /** A consumer group with the topic's name acknowledges the first messages. */
+    private static void acknowledge(HistoryChecker checker, Queue queue, int count) {
+        checker.needs().onJoinRequested(queue.topic(), queue.topic());
+        checker.needs().onJoined(queue.topic());
+        for (int offset = 0; offset < count; offset++) {
+            checker.needs().onAckRequested(queue.topic(), queue, offset);
+            checker.needs().onAcknowledged(queue.topic(), queue, offset);
+        }
     }
 
     private static RuleViolation receiveAt(HistoryChecker checker, long millis) {

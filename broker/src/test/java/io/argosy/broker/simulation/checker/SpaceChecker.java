@@ -1,8 +1,11 @@
 package io.argosy.broker.simulation.checker;
 
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
-import java.time.Duration;
+import io.argosy.broker.simulation.checker.NeedModel.Message;
+import io.argosy.broker.simulation.checker.NeedModel.QueueModel;
+import io.argosy.broker.simulation.checker.NeedModel.Topic;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -13,18 +16,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
+import java.util.function.Predicate;
 
 /**
- * Checks the order in which space is reclaimed, and that the disks of a majority justify each cut. It sees the sizes of log entries,
- * files and disks, and the requests of clients, but none of the broker's measurements. Its topics have no reserves.
+ * Judges deletions and rejected sends by the {@link NeedModel}, and checks that the disks of a majority justify each cut. It sees the
+ * sizes of log entries, files and disks, but none of the broker's measurements. Its topics have no reserves.
  */
 public final class SpaceChecker {
-
-    /** A leader may not know of an event that is more recent. */
-    private static final long DECISION_MILLIS = 2_000;
 
     /** The time that a due pass or a rejected send may wait while no fault has an effect. */
     private static final long PROGRESS_MILLIS = 20_000;
@@ -35,54 +35,36 @@ public final class SpaceChecker {
     // Parts of the limit. A cut is an estimate, so the last two are 5% below the sizes that it aims for.
     private static final double MATERIAL_RATIO = 0.05;
     private static final double SMALL_TABLE_RATIO = 0.3;
+    private static final double UNDELETABLE_RATIO = 0.8;
     private static final double KEPT_RATIO = 0.7;
     private static final double RATIO_AFTER_UNREAD_CUT = 0.6;
     private static final double RATIO_AFTER_READ_CUT = 0.55;
 
-    /** The kinds of data in the order of reclaiming. */
-    private enum Kind {
-        DELETED,
-        EXPIRED,
-        REPLACED,
-        READ,
-        UNREAD
-    }
+    /** A topic's share is this part of the space for undeletable messages that the other topics leave. */
+    private static final double SHARE_RATIO = 0.75;
 
-    private static final class Message {
-        final long bytes;
-        final long storedMillis;
-        long commitRequestedMillis = Long.MAX_VALUE;
-        long committedMillis = Long.MAX_VALUE;
-
-        Message(long bytes, long storedMillis) {
-            this.bytes = bytes;
-            this.storedMillis = storedMillis;
-        }
-    }
-
-    private static final class QueueModel {
-        final List<Message> messages = new ArrayList<>();
-        long retentionMillis;
-        long deletedMillis = Long.MAX_VALUE;
-        int startOffset;
-
-        List<Message> retainedBelow(long offset) {
-            return messages.subList(startOffset, (int) Math.max(startOffset, Math.min(offset, messages.size())));
-        }
-    }
+    /** The model's sizes are upper bounds, which exceed the real ones by up to this factor. */
+    private static final double SIZE_ERROR_FACTOR = 1.15;
 
     private final LongSupplier now;
+    private final NeedModel needs;
+    private final Consumer<String> eventCounter;
     private final CapacityModel capacities = new CapacityModel();
     private final TableModel table = new TableModel();
-    private final Map<Queue, QueueModel> queues = new LinkedHashMap<>();
     private final Map<String, Long> waitingSinceMillisByTopic = new TreeMap<>();
+
+    /** By need, the last time at which the messages with at least that need may not have fitted. */
+    private final Map<Need, Long> fullMillis = new EnumMap<>(Need.class);
+
     private long maxLagMillis = Long.MAX_VALUE;
     private long faultsEndMillis;
     private long lastJobMillis = Long.MIN_VALUE;
     private boolean isRestored;
 
-    SpaceChecker(LongSupplier now) {
+    SpaceChecker(LongSupplier now, NeedModel needs, Consumer<String> eventCounter) {
         this.now = now;
+        this.needs = needs;
+        this.eventCounter = eventCounter;
     }
 
     public CapacityModel capacities() {
@@ -93,109 +75,125 @@ public final class SpaceChecker {
         return table;
     }
 
-    private QueueModel model(Queue queue) {
-        return queues.computeIfAbsent(queue, any -> new QueueModel());
-    }
-
-    public void addQueue(Queue queue, Duration retention) {
-        model(queue).retentionMillis = retention.toMillis();
-    }
-
     /** Sets the time after which a pass must remove a replaced value. */
     public void setMaxLag(long millis) {
         maxLagMillis = millis;
     }
 
-    public long endOffset(Queue queue) {
-        return model(queue).messages.size();
-    }
-
-    /** The message has a log entry of its own. */
-    public void onStored(Queue queue, long entryBytes, long storedMillis) {
-        model(queue).messages.add(new Message(entryBytes + RetentionChecker.FILE_OVERHEAD_BYTES, storedMillis));
-    }
-
-    /** The only consumer group of the queue commits an offset. */
-    public void onCommitRequested(Queue queue, long offset) {
-        model(queue)
-                .retainedBelow(offset)
-                .forEach(message ->
-                        message.commitRequestedMillis = Math.min(message.commitRequestedMillis, now.getAsLong()));
-    }
-
-    public void onCommitted(Queue queue, long offset) {
-        model(queue)
-                .retainedBelow(offset)
-                .forEach(message -> message.committedMillis = Math.min(message.committedMillis, now.getAsLong()));
-    }
-
-    public void onTopicDeleted(String topic) {
-        queues.forEach((queue, model) -> {
-            if (queue.topic().equals(topic) && !isDeleted(queue)) {
-                model.deletedMillis = now.getAsLong();
-            }
-        });
-        waitingSinceMillisByTopic.remove(topic);
-    }
-
-    public boolean isDeleted(Queue queue) {
-        return model(queue).deletedMillis < Long.MAX_VALUE;
-    }
-
     /** From now on, nothing expires, and compaction runs only to prevent a rejected send or the loss of an unread message. */
     public void onRestored() {
         isRestored = true;
+        needs.suspendExpiry();
     }
 
     public void onFileWritten() {
         lastJobMillis = now.getAsLong();
     }
 
-    // ---- cuts
+    // ---- sends
+
+    /** The broker has accepted a send, which takes so many bytes of the log. */
+    public void onStored(Queue queue, long entryBytes, long storedMillis, Optional<String> transaction) {
+        Topic topic = needs.topic(queue.topic());
+        if (topic.settings.protectsUnread()) {
+            checkBelowShare(topic);
+        }
+        needs.onStored(queue, entryBytes, storedMillis).transaction =
+                transaction.map(needs::transaction).orElse(null);
+    }
+
+    /** The broker has moved a message to the consumer group's dead-letter queue. */
+    public void onDeadLettered(String group, Queue from, long offset, Queue to, long entryBytes, long storedMillis) {
+        needs.onDeadLettered(group, needs.message(from, offset), needs.onStored(to, entryBytes, storedMillis));
+        eventCounter.accept("dead letters");
+    }
+
+    private void checkBelowShare(Topic topic) {
+        long bytes = bytesOfAll(message -> message.origin == topic && needs.lowestNeed(message) == Need.UNDELETABLE);
+        long limitBytes = capacities.limitBytes(now.getAsLong());
+        if (bytes > SIZE_ERROR_FACTOR * SHARE_RATIO * UNDELETABLE_RATIO * limitBytes) {
+            throw new RuleViolation(
+                    Rule.SHARE_ENFORCED,
+                    "",
+                    topic.name + " accepts a send with " + bytes + " undeletable bytes at " + describeNow());
+        }
+    }
+
+    private boolean mayFillShare(Topic topic) {
+        long millis = now.getAsLong();
+        Predicate<Message> isUndeletable = message -> needs.highestNeed(message, millis) == Need.UNDELETABLE;
+        long ownBytes = bytesOfAll(message -> message.origin == topic && isUndeletable.test(message));
+        long otherBytes = bytesOfAll(isUndeletable) - ownBytes + table.currentBytes();
+        long limitBytes = capacities.limitBytes(millis);
+        return topic.settings.protectsUnread()
+                && ownBytes + MATERIAL_RATIO * limitBytes
+                        >= SHARE_RATIO * (UNDELETABLE_RATIO * limitBytes - otherBytes);
+    }
+
+    // ---- deletions
 
     /** The log has committed new start offsets, which a leader has proposed at the given time. */
     public void onCut(Map<Queue, Long> startOffsets, long millis) {
-        Map<Kind, Long> before = bytesByKind(millis - DECISION_MILLIS);
-        NavigableMap<Kind, Integer> lost = new TreeMap<>();
-        startOffsets.forEach((queue, offset) -> {
-            QueueModel model = model(queue);
-            List<Message> deleted = model.retainedBelow(offset);
-            deleted.forEach(message -> lost.merge(
-                    kindOf(model, message, message.commitRequestedMillis, now.getAsLong() + DECISION_MILLIS),
-                    1,
-                    Integer::sum));
-            model.startOffset += deleted.size();
-        });
-        if (lost.ceilingKey(Kind.READ) == null) {
+        Map<Need, Long> before = bytesByNeed(millis);
+        recordFullness(before, millis);
+        List<Message> deleted = new ArrayList<>();
+        startOffsets.forEach((queue, offset) ->
+                deleted.addAll(needs.queue(queue).retained.headMap(offset).values()));
+        NavigableMap<Need, Integer> lost = new TreeMap<>();
+        Map<Topic, Need> lostByTopic = new LinkedHashMap<>();
+        for (Message message : deleted) {
+            Need need = delete(message);
+            lost.merge(need, 1, Integer::sum);
+            lostByTopic.merge(message.topic, need, (one, other) -> one.isAtLeast(other) ? one : other);
+        }
+        if (lost.ceilingKey(Need.FINISHED) == null) {
             return;
         }
-        Map<Kind, Long> after = bytesByKind(millis - DECISION_MILLIS);
-        ruleBrokenByCut(lost.lastKey(), before, after, millis).ifPresent(rule -> {
+        eventCounter.accept("cuts of " + lost.lastKey() + " messages");
+        Map<Need, Long> after = bytesByNeed(millis);
+        Optional<Rule> broken = ruleBrokenByCut(lost.lastKey(), before, after, millis)
+                .or(() -> ruleBrokenByChoice(lostByTopic, millis));
+        if (broken.isPresent()) {
             throw new RuleViolation(
-                    rule,
+                    broken.get(),
                     "",
                     "a cut at " + millis + " ms deletes the messages " + lost + " and leaves the bytes " + after
                             + " of " + before + ". A majority holds " + capacities.limitBytes(millis)
                             + ", and the smallest disk " + capacities.lowestBytes(millis));
-        });
+        }
     }
 
-    /** Only data of the deleted kind or a later one justifies a cut. The data that would explain an unjustified cut names the rule. */
-    private Optional<Rule> ruleBrokenByCut(Kind lost, Map<Kind, Long> before, Map<Kind, Long> after, long millis) {
+    private Need delete(Message message) {
+        Need need = needs.lowestNeed(message);
+        if (need == Need.UNDELETABLE) {
+            throw new RuleViolation(
+                    Rule.UNDELETABLE,
+                    "",
+                    message + ", which was sent to " + message.origin.name + ", is deleted at " + describeNow());
+        }
+        needs.onDeleted(message);
+        return need;
+    }
+
+    /** Only data that is needed as much as the deleted data justifies a cut. The data that would explain an unjustified cut names the rule. */
+    private Optional<Rule> ruleBrokenByCut(Need lost, Map<Need, Long> before, Map<Need, Long> after, long millis) {
         long limitBytes = capacities.limitBytes(millis);
-        Kind firstNeeded = lost == Kind.READ && isRestored ? Kind.REPLACED : lost;
-        double ratioAfter = lost == Kind.READ ? RATIO_AFTER_READ_CUT : RATIO_AFTER_UNREAD_CUT;
-        BiPredicate<Kind, Long> isJustified = (first, limit) ->
+        boolean losesNeeded = lost.isAtLeast(Need.REPLAYABLE);
+        Need firstKept = losesNeeded ? Need.REPLAYABLE : isRestored ? Need.REPLACED : Need.FINISHED;
+        double ratioAfter = losesNeeded ? RATIO_AFTER_UNREAD_CUT : RATIO_AFTER_READ_CUT;
+        BiPredicate<Need, Long> isJustified = (first, limit) ->
                 bytesFrom(first, before) > KEPT_RATIO * limit && bytesFrom(first, after) >= ratioAfter * limit;
-        if (isJustified.test(firstNeeded, limitBytes)) {
-            long reclaimableBytes = bytesFrom(Kind.DELETED, after)
-                    - bytesFrom(Kind.REPLACED, after)
-                    + (lost == Kind.READ
-                            ? 0
-                            : after.getOrDefault(Kind.READ, 0L) + table.replacedBytes(millis - PASS_MILLIS));
+        if (isJustified.test(firstKept, limitBytes)) {
+            long reclaimableBytes = bytesFrom(Need.DELETED, after) - bytesFrom(Need.REPLACED, after);
+            if (losesNeeded) {
+                reclaimableBytes += table.replacedBytes(millis - PASS_MILLIS);
+                for (Topic topic : needs.topics()) {
+                    reclaimableBytes += leadingBytes(topic, Need.FINISHED, millis);
+                }
+            }
             return reclaimableBytes > MATERIAL_RATIO * limitBytes ? Optional.of(Rule.RECLAIM_ORDER) : Optional.empty();
         }
-        if (isJustified.test(Kind.DELETED, limitBytes)) {
+        if (isJustified.test(Need.DELETED, limitBytes)) {
             return Optional.of(Rule.RECLAIM_ORDER);
         }
         if (capacities.lowestBytes(millis) < limitBytes) {
@@ -204,43 +202,135 @@ public final class SpaceChecker {
         return Optional.of(lastJobMillis > millis - PASS_MILLIS ? Rule.JOB_SPACE : Rule.RETAINED);
     }
 
-    private Kind kindOf(QueueModel queue, Message message, long readMillis, long atMillis) {
-        if (queue.deletedMillis <= atMillis) {
-            return Kind.DELETED;
+    /** A topic may lose needed messages only down to the size to which all topics would have to be cut. */
+    private Optional<Rule> ruleBrokenByChoice(Map<Topic, Need> lostByTopic, long millis) {
+        long limitBytes = capacities.limitBytes(millis);
+        long materialBytes = (long) (MATERIAL_RATIO * limitBytes);
+        for (Map.Entry<Topic, Need> lost : lostByTopic.entrySet()) {
+            Topic topic = lost.getKey();
+            if (lost.getValue() == Need.UNREAD && leadingBytes(topic, Need.REPLAYABLE, millis) > materialBytes) {
+                return Optional.of(Rule.RECLAIM_ORDER);
+            }
+            if (lost.getValue().isAtLeast(Need.REPLAYABLE)
+                    && neededBytesIfCutTo(bytesOf(topic.retained(), any -> true) + materialBytes, millis)
+                            < RATIO_AFTER_UNREAD_CUT * limitBytes) {
+                return Optional.of(Rule.LARGEST_FIRST);
+            }
         }
-        if (!isRestored && message.storedMillis + queue.retentionMillis <= atMillis) {
-            return Kind.EXPIRED;
-        }
-        return readMillis <= atMillis ? Kind.READ : Kind.UNREAD;
+        return Optional.empty();
     }
 
-    /** The current values of the table count as unread. */
-    private Map<Kind, Long> bytesByKind(long atMillis) {
-        Map<Kind, Long> bytes = new EnumMap<>(
-                Map.of(Kind.REPLACED, table.replacedBytes(Long.MAX_VALUE), Kind.UNREAD, table.currentBytes()));
-        for (QueueModel queue : queues.values()) {
-            for (Message message : queue.retainedBelow(Long.MAX_VALUE)) {
-                bytes.merge(kindOf(queue, message, message.committedMillis, atMillis), message.bytes, Long::sum);
+    private long neededBytesIfCutTo(long topicBytes, long millis) {
+        long bytes = table.currentBytes();
+        for (Topic topic : needs.topics()) {
+            List<Message> retained = topic.retained();
+            long needed = bytesOf(retained, message -> needs.highestNeed(message, millis)
+                    .isAtLeast(Need.REPLAYABLE));
+            long undeletable = bytesOf(retained, message -> needs.highestNeed(message, millis) == Need.UNDELETABLE);
+            bytes += Math.max(undeletable, Math.min(needed, topicBytes));
+        }
+        return bytes;
+    }
+
+    /** Returns the size of the messages with the need that precede all more needed ones, so that a cut alone can free them. */
+    private long leadingBytes(Topic topic, Need need, long millis) {
+        long bytes = 0;
+        for (QueueModel queue : topic.queues) {
+            for (Message message : queue.retained.values()) {
+                Need highest = needs.highestNeed(message, millis);
+                if (!need.isAtLeast(highest)) {
+                    break;
+                }
+                // A move has already freed the space of an aborted record.
+                bytes += highest == need && message.isSurelyCommitted() ? message.bytes : 0;
             }
         }
         return bytes;
     }
 
-    private static long bytesFrom(Kind first, Map<Kind, Long> bytes) {
-        return EnumSet.range(first, Kind.UNREAD).stream()
-                .mapToLong(kind -> bytes.getOrDefault(kind, 0L))
+    /** The first replica to apply a job has these offsets left. Only acknowledged and aborted messages may leave gaps. */
+    public void onOffsetsAfterJob(Queue queue, Set<Long> offsets) {
+        long millis = now.getAsLong();
+        List<Message> removed = needs.queue(queue).retained.values().stream()
+                .filter(message -> !offsets.contains(message.offset))
+                .toList();
+        if (!removed.isEmpty()) {
+            recordFullness(bytesByNeed(millis), millis);
+        }
+        for (Message message : removed) {
+            Need need = delete(message);
+            if (!message.isSurelyCommitted() || !need.isAtLeast(Need.FINISHED)) {
+                continue;
+            }
+            eventCounter.accept("messages removed behind an unfinished one");
+            Need firstKept = need == Need.FINISHED ? Need.REPLACED : need;
+            if (need == Need.UNREAD || !wasFullSince(firstKept, millis - PROGRESS_MILLIS)) {
+                throw new RuleViolation(
+                        need == Need.UNREAD ? Rule.READABLE : Rule.RETAINED,
+                        "",
+                        "a job removes " + message + ", which is " + need + ", at " + describeNow());
+            }
+        }
+    }
+
+    private void recordFullness(Map<Need, Long> bytes, long millis) {
+        long limitBytes = capacities.limitBytes(millis);
+        for (Need need : Need.values()) {
+            if (bytesFrom(need, bytes) > KEPT_RATIO * limitBytes) {
+                fullMillis.put(need, now.getAsLong());
+            }
+        }
+    }
+
+    private boolean wasFullSince(Need firstKept, long millis) {
+        return fullMillis.getOrDefault(firstKept, Long.MIN_VALUE) >= millis;
+    }
+
+    boolean wasFullOfNeededMessagesSince(long millis) {
+        recordFullness(bytesByNeed(now.getAsLong()), now.getAsLong());
+        return wasFullSince(Need.REPLAYABLE, millis);
+    }
+
+    /** Uses the highest needs. The current values of the table are undeletable. */
+    private Map<Need, Long> bytesByNeed(long millis) {
+        Map<Need, Long> bytes = new EnumMap<>(
+                Map.of(Need.REPLACED, table.replacedBytes(Long.MAX_VALUE), Need.UNDELETABLE, table.currentBytes()));
+        for (Topic topic : needs.topics()) {
+            for (Message message : topic.retained()) {
+                bytes.merge(needs.highestNeed(message, millis), message.bytes, Long::sum);
+            }
+        }
+        return bytes;
+    }
+
+    private static long bytesFrom(Need first, Map<Need, Long> bytes) {
+        return EnumSet.range(first, Need.UNDELETABLE).stream()
+                .mapToLong(need -> bytes.getOrDefault(need, 0L))
                 .sum();
     }
 
-    /** A replica must have exactly the messages that no checked cut has deleted. */
+    private long bytesOfAll(Predicate<Message> filter) {
+        return needs.topics().stream()
+                .mapToLong(topic -> bytesOf(topic.retained(), filter))
+                .sum();
+    }
+
+    private static long bytesOf(Collection<Message> messages, Predicate<Message> filter) {
+        return messages.stream()
+                .filter(filter)
+                .mapToLong(message -> message.bytes)
+                .sum();
+    }
+
+    /** A replica must have exactly the committed messages that no checked deletion has removed. */
     public void checkRead(String replica, Queue queue, Set<Long> offsets) {
-        long start = model(queue).startOffset;
-        if (!offsets.equals(LongStream.range(start, endOffset(queue)).boxed().collect(Collectors.toSet()))) {
-            throw new RuleViolation(
-                    Rule.READABLE,
-                    "",
-                    "replica " + replica + " reads " + offsets + " from " + queue + ", which has " + start + " to "
-                            + endOffset(queue));
+        for (Message message : needs.queue(queue).messages) {
+            if (message.isSurelyCommitted() && message.isDeleted() == offsets.contains(message.offset)) {
+                throw new RuleViolation(
+                        Rule.READABLE,
+                        "",
+                        "replica " + replica + (message.isDeleted() ? " still has " : " lacks ") + message);
+            }
         }
     }
 
@@ -251,12 +341,13 @@ public final class SpaceChecker {
         faultsEndMillis = Math.max(faultsEndMillis, now.getAsLong() + millis);
     }
 
-    /** The producer keeps sending to the topic until a send is acknowledged. */
+    /** The producer keeps sending to the topic until {@link #onSendEnded}. */
     public void onSent(String topic) {
         waitingSinceMillisByTopic.putIfAbsent(topic, now.getAsLong());
     }
 
-    public void onAcknowledged(String topic) {
+    /** The send is acknowledged, or its producer has stopped. */
+    public void onSendEnded(String topic) {
         waitingSinceMillisByTopic.remove(topic);
     }
 
@@ -272,9 +363,18 @@ public final class SpaceChecker {
         }
     }
 
-    /** Checks that neither a full storage nor a backup outage stops sends or a due compaction. */
+    /** Call it every second. Checks that only a full share stops sends, and that nothing stops a due compaction. */
     public void checkProgress() {
-        long dueMillis = now.getAsLong() - PROGRESS_MILLIS;
+        long millis = now.getAsLong();
+        recordFullness(bytesByNeed(millis), millis);
+        for (Topic topic : needs.topics()) {
+            Long sinceMillis = waitingSinceMillisByTopic.get(topic.name);
+            if (sinceMillis != null && mayFillShare(topic)) {
+                waitingSinceMillisByTopic.remove(topic.name);
+                eventCounter.accept("sends to a full share");
+            }
+        }
+        long dueMillis = millis - PROGRESS_MILLIS;
         if (dueMillis > faultsEndMillis) {
             findUnfinished(dueMillis, dueMillis - maxLagMillis).ifPresent(violation -> {
                 throw violation;
@@ -301,7 +401,7 @@ public final class SpaceChecker {
 
     private String describeNow() {
         long millis = now.getAsLong();
-        return millis + " ms, with the bytes " + bytesByKind(millis) + " and a limit of "
+        return millis + " ms, with the bytes " + bytesByNeed(millis) + " and a limit of "
                 + capacities.limitBytes(millis);
     }
 }

@@ -2,6 +2,8 @@ package io.argosy.broker.simulation.leader;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.topic.TraceSettings;
 import io.argosy.broker.leader.LeaderExecutors;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -106,10 +108,8 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         new MessageLog(log::log),
                         state,
                         ALLOW_ALL,
-                        new TopicDefaults(
-                                new AutoCreate(simulation.script().autoCreatesTopics(), 2),
-                                simulation.script().retention()),
-                        Duration.ofDays(7),
+                        topicDefaults(simulation.script()),
+                        simulation.script().groupExpiry(),
                         retentionConfig(machine.capacity()),
                         this,
                         this,
@@ -126,6 +126,16 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         log.start(state.machine(), firstIndex);
     }
 
+    private static TopicDefaults topicDefaults(Script script) {
+        return new TopicDefaults(
+                new AutoCreate(script.autoCreatesTopics(), 2),
+                script.retention(),
+                FullLogPolicy.DELETE_OLDEST,
+                script.hasSpaceWorkload() ? TopicDefaults.Toggle.TRUE : TopicDefaults.Toggle.AUTO,
+                TopicDefaults.Toggle.AUTO,
+                TraceSettings.DEFAULT);
+    }
+
     private static RetentionConfig retentionConfig(LogCapacity capacity) {
         return new RetentionConfig(
                 capacity, RetentionConfig.of(capacity).ageCheckInterval(), CapacityModel.GRACE_PERIOD);
@@ -140,9 +150,13 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     }
 
     void start() {
-        state.queues()
-                .addAppendListener((topicId, queueId, end) ->
-                        simulation.offsetObserver().onEndOffsetAdvanced(this, topicId, queueId, end));
+        if (simulation.script().hasSpaceWorkload()) {
+            state.machine().onApplied(entries -> simulation.spaceObserver().onApplied(this, entries));
+        } else {
+            state.queues()
+                    .addAppendListener((topicId, queueId, end) ->
+                            simulation.offsetObserver().onEndOffsetAdvanced(this, topicId, queueId, end));
+        }
         leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
         leader.leadership()
                 .onChange(() -> runAfter(0, () -> simulation.connections().onLeadershipChanged(this)));

@@ -170,6 +170,7 @@ final class BrokerSimulation {
         runUntilLeaderElected();
         setUpCluster();
         if (script.hasSpaceWorkload()) {
+            checker().needs().setGroupExpiry(script.groupExpiry());
             spaceObserver.checkProgress();
         } else {
             producers.values().forEach(Producer::start);
@@ -321,7 +322,7 @@ final class BrokerSimulation {
             spaceObserver.onCommitted(entry);
         }
         if (script.hasKafkaTransactions()) {
-            eventOf(entry).ifPresent(checker.transactions()::count);
+            eventOf(entry).ifPresent(checker::count);
         }
     }
 
@@ -386,7 +387,7 @@ final class BrokerSimulation {
                 .forEach(machine -> machine.process()
                         .ifPresent(
                                 script.hasSpaceWorkload()
-                                        ? spaceObserver::readQueues
+                                        ? spaceObserver::checkReplica
                                         : replica -> offsetObserver.readQueues(replica, /* withFloods= */ true)));
     }
 

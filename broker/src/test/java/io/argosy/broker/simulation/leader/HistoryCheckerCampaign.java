@@ -33,7 +33,7 @@ public final class HistoryCheckerCampaign {
     private final AtomicLong completedSeeds = new AtomicLong();
     private final AtomicLong eventCount = new AtomicLong();
     private final Map<Rule, Integer> violationCountsByRule = new ConcurrentSkipListMap<>();
-    private final Map<String, Long> transactionCounts = new ConcurrentSkipListMap<>();
+    private final Map<String, Long> countsByEvent = new ConcurrentSkipListMap<>();
     private final Map<Long, Long> checksumsBySeed = new ConcurrentSkipListMap<>();
 
     private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Scenario> selectedScenario) {
@@ -116,7 +116,7 @@ public final class HistoryCheckerCampaign {
         ScriptResult trial = ScriptResult.of(steps.isPresent() ? script.withSteps(steps.get()) : script);
         if (trial.violatedRule().isEmpty()) {
             System.out.println("seed " + seed + " violates no guarantee");
-            printTransactionCounts(trial.counts());
+            printCounts(trial.counts());
             return 0;
         }
         System.out.println((steps.isPresent() ? trial : ScriptShrinker.shrinkFailure(trial)).describe());
@@ -129,13 +129,13 @@ public final class HistoryCheckerCampaign {
         long seconds = Math.max(1, (System.nanoTime() - began) / 1_000_000_000);
         System.out.println(completedSeeds.get() + " seeds in " + seconds + " s, " + 60 * completedSeeds.get() / seconds
                 + " a minute, " + eventCount.get() + " events; violations: " + violationCountsByRule);
-        printTransactionCounts(transactionCounts);
+        printCounts(countsByEvent);
         return violationCountsByRule.isEmpty() ? 0 : 1;
     }
 
-    private static void printTransactionCounts(Map<String, Long> counts) {
+    private static void printCounts(Map<String, Long> counts) {
         if (!counts.isEmpty()) {
-            System.out.println("Kafka transactions: " + counts);
+            System.out.println("Exercised: " + counts);
         }
     }
 
@@ -183,7 +183,7 @@ public final class HistoryCheckerCampaign {
             ScriptResult trial = ScriptResult.of(Script.of(seed));
             completedSeeds.incrementAndGet();
             eventCount.addAndGet(trial.eventCount());
-            trial.counts().forEach((event, count) -> transactionCounts.merge(event, count, Long::sum));
+            trial.counts().forEach((event, count) -> countsByEvent.merge(event, count, Long::sum));
             checksumsBySeed.put(seed, trial.checksum());
             if (trial.violatedRule().isPresent()) {
                 // Shrinking is slow, so only the first violation of a rule gets a history.

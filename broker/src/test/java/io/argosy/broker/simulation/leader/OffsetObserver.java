@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.broker.state.queue.OffsetInterval;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
@@ -74,10 +75,6 @@ final class OffsetObserver {
             return;
         }
         endOffsets.put(queue, end);
-        if (simulation.script().hasSpaceWorkload()) {
-            simulation.spaceObserver().onStored(topic, queueId, read(process, topicId, queueId, from, end));
-            return;
-        }
         if (isTransactional(topic.name())) {
             simulation.checker().transactions().onStableOffset(new Queue(topic.name(), queueId), end);
             return;
@@ -99,7 +96,7 @@ final class OffsetObserver {
                 next = messages.get(messages.size() - 1).offset() + 1) {
             List<ConsecutiveMessageRange> ranges;
             try {
-                ranges = queues.locate(topicId, queueId, next, (int) Math.min(MESSAGES_PER_READ, end - next));
+                ranges = queues.locate(topicId, queueId, new OffsetInterval(next, end), (int) Math.min(MESSAGES_PER_READ, end - next), Integer.MAX_VALUE, Long.MAX_VALUE);
             } catch (CorruptEntryException unreadable) {
                 break;
             }

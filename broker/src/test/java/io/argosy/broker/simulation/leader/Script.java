@@ -52,6 +52,9 @@ record Script(
     private static final long LEASE_SCENARIO_DURATION_MILLIS = 200_000;
     private static final long KAFKA_TRANSACTIONS_DURATION_MILLIS = 40_000;
     private static final long SPACE_SCENARIO_DURATION_MILLIS = 90_000;
+    /** A leader notices within two minutes that a consumer group has expired. */
+    private static final long NEEDS_SCENARIO_DURATION_MILLIS = 240_000;
+
     private static final long FLOOD_SCENARIO_DURATION_MILLIS = 120_000;
     /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
     private static final long FLOOD_FAULT_PHASE_MILLIS = 80_000;
@@ -115,7 +118,9 @@ record Script(
         /** Unread, read, expired, deleted and replaced messages compete for space, also in a backup outage or after a restore. */
         RECLAIM(40),
         /** The topics of {@link #RECLAIM} on disks of different sizes, which another program fills. */
-        DISKS(40);
+        DISKS(40),
+        /** Retries, dead letters, absent consumer groups, transactions and replays meet a full storage. */
+        NEEDS(40);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int messagesPerPoisonMessage;
@@ -134,7 +139,7 @@ record Script(
         }
 
         boolean hasSpaceWorkload() {
-            return this == RECLAIM || this == DISKS;
+            return this == RECLAIM || this == DISKS || this == NEEDS;
         }
 
         boolean hasStorageFaults() {
@@ -178,6 +183,9 @@ record Script(
             }
             if (seed % 64 == 40) {
                 return DISKS;
+            }
+            if (seed % 64 == 53 || seed % 64 == 56) {
+                return NEEDS;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -321,6 +329,10 @@ record Script(
         return Scenario.of(seed).hasSpaceWorkload();
     }
 
+    Duration groupExpiry() {
+        return Scenario.of(seed) == Scenario.NEEDS ? NeedSituation.GROUP_EXPIRY : Duration.ofDays(7);
+    }
+
     boolean hasSharedDisks() {
         return Scenario.of(seed) == Scenario.DISKS;
     }
@@ -395,6 +407,7 @@ record Script(
                 case FLOOD, HISTORY, COMPACTION -> FLOOD_SCENARIO_DURATION_MILLIS;
                 case KAFKA_TRANSACTIONS -> KAFKA_TRANSACTIONS_DURATION_MILLIS;
                 case RECLAIM, DISKS -> SPACE_SCENARIO_DURATION_MILLIS;
+                case NEEDS -> NEEDS_SCENARIO_DURATION_MILLIS;
                 case CHOSEN_IDS -> 2 * DEFAULT_RUN_MILLIS;
                 case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
@@ -438,8 +451,12 @@ record Script(
                     addKafkaTransactionSteps();
                     return toScript(120_000L + random.nextInt(40_000));
                 }
-                case RECLAIM, DISKS -> {
-                    addSpaceLoads();
+                case RECLAIM, DISKS, NEEDS -> {
+                    if (scenario == Scenario.NEEDS) {
+                        addNeedSituations();
+                    } else {
+                        addSpaceLoads();
+                    }
                     addSpaceFaults();
                     return toScript(300_000L + random.nextInt(100_000));
                 }
@@ -1010,6 +1027,18 @@ record Script(
             }
         }
 
+        /** Beside them, a topic without a consumer group has a backlog that fits or does not. */
+        private void addNeedSituations() {
+            List<NeedSituation> situations = new ArrayList<>(List.of(NeedSituation.values()));
+            for (int i = 1 + random.nextInt(3); i > 0; i--) {
+                NeedSituation situation = situations.remove(random.nextInt(situations.size()));
+                addSpaceStep(0, "the clients of " + situation.topic() + " begin", situation::start);
+            }
+            if (random.nextInt(5) > 0) {
+                addSpaceTopic("backlog", Duration.ofDays(3), randomLoad(0.3, random.nextBoolean() ? 0.6 : 1.5), 0);
+            }
+        }
+
         private void addSpaceFaults() {
             for (int i = random.nextInt(3); i > 0; i--) {
                 addStep(5_000 + randomTime() * 3 / 4, "a replica fails or hands over", (simulation, random) -> {
@@ -1028,7 +1057,8 @@ record Script(
             for (int i = scenario == Scenario.DISKS ? 1 + random.nextInt(2) : 0; i > 0; i--) {
                 addSpaceStep(15_000 + randomTime() * 2 / 3, "another program fills disks", SpaceWorkload::fillDisks);
             }
-            if (random.nextInt(4) == 0) {
+            // A restore would abort the open transactions.
+            if (scenario != Scenario.NEEDS && random.nextInt(4) == 0) {
                 addSpaceStep(1_000 + randomTime() / 2, "the broker group is restored", SpaceWorkload::restore);
             } else if (scenario == Scenario.RECLAIM && random.nextBoolean()) {
                 addStep(

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 /**
  * The outcome of a script: the violated rule if any, the events that led to it, and a checksum of the log.
  *
- * @param counts the events of Kafka transactions by kind; empty in other themes
+ * @param counts by kind, the events that show what the history has exercised; empty in most themes
  */
 record ScriptResult(
         Script script,
@@ -35,7 +35,7 @@ record ScriptResult(
                 violatedRule.map(simulation.checker()::formatHistory).orElse(""),
                 simulation.time().executedCount(),
                 simulation.group().checksum(),
-                simulation.checker().transactions().counts());
+                simulation.checker().counts());
     }
 
     /** Returns the trace, and the command that reproduces it. */

@@ -1,5 +1,15 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.broker.simulation.checker.SilentLossChecker;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.OffsetInterval;
+import io.argosy.proto.v2.Message;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Optional;
+import java.util.stream.LongStream;
 import io.argosy.broker.simulation.checker.CapacityModel;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.SpaceChecker;
@@ -33,10 +43,16 @@ final class SpaceObserver {
     /** The time from the return of a replica until a leader serves again. */
     private static final long RECOVERY_MILLIS = 3_000;
 
+    private record Place(Queue queue, long offset) {}
+
     private final BrokerSimulation simulation;
     private final Map<Integer, String> topicNames = new HashMap<>();
     private final Set<Long> liveFileIds = new HashSet<>();
+    private final Map<String, Place> placesByMessageId = new HashMap<>();
+    private final Map<Queue, Long> endOffsets = new HashMap<>();
     private long cleanIndex;
+    private long observedIndex;
+    private boolean hasUncheckedJob;
 
     SpaceObserver(BrokerSimulation simulation) {
         this.simulation = simulation;
@@ -46,8 +62,36 @@ final class SpaceObserver {
         return simulation.checker().space();
     }
 
-    void onStored(TopicView topic, int queueId, List<StoredMessage> messages) {
-        topicNames.put(topic.topicId(), topic.name());
+    /** The first replica that applies an entry reports its effects. */
+    void onApplied(BrokerProcess replica, List<LogEntry> entries) {
+        long index = entries.get(entries.size() - 1).index();
+        if (index <= observedIndex) {
+            return;
+        }
+        for (LogEntry entry : entries) {
+            hasUncheckedJob |= entry.index() > observedIndex
+                    && entry.type() == EntryType.COMMAND
+                    && Command.kindOf(entry.payload()) == Command.Kind.COMMIT_FILES;
+        }
+        observedIndex = index;
+        for (TopicView topic : replica.state().topics().allIncludingDeleted()) {
+            topicNames.put(topic.topicId(), topic.name());
+            for (int id = 0; id < topic.queueCount(); id++) {
+                var queue = new Queue(topic.name(), id);
+                long from = endOffsets.getOrDefault(queue, 0L);
+                long end = replica.state().queues().maxOffset(topic.topicId(), id);
+                if (end > from) {
+                    endOffsets.put(queue, end);
+                    onStored(topic, queue, OffsetObserver.read(replica, topic.topicId(), id, from, end));
+                }
+            }
+        }
+        if (hasUncheckedJob && !replica.log().isBackfilling()) {
+            checkGaps(replica);
+        }
+    }
+
+    private void onStored(TopicView topic, Queue queue, List<StoredMessage> messages) {
         messages.stream()
                 .collect(Collectors.groupingBy(StoredMessage::logIndex, TreeMap::new, Collectors.toList()))
                 .forEach((index, batch) -> {
@@ -61,9 +105,59 @@ final class SpaceObserver {
                                         entry.frameBytes(),
                                         millisOf(entry));
                     } else {
-                        checker().onStored(new Queue(topic.name(), queueId), entry.frameBytes(), millisOf(entry));
+                        batch.forEach(
+                                stored -> onStored(queue, stored, entry.frameBytes() / batch.size(), millisOf(entry)));
                     }
                 });
+    }
+
+    private void onStored(Queue queue, StoredMessage stored, long bytes, long millis) {
+        Message message = OffsetObserver.parse(stored);
+        if (ResourceNames.isDlqTopic(queue.topic())) {
+            String group = queue.topic().substring(ResourceNames.DEAD_LETTER_PREFIX.length());
+            Place origin = Objects.requireNonNull(
+                    placesByMessageId.get(message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID")));
+            checker().onDeadLettered(group, origin.queue, origin.offset, queue, bytes, millis);
+        } else {
+            placesByMessageId.put(ReadingClient.idOf(message), new Place(queue, stored.offset()));
+            Optional<String> transaction =
+                    message.getSystemProperties().getKeysList().stream().findFirst();
+            checker().onStored(queue, bytes, millis, transaction);
+        }
+    }
+
+    /** Lists the offsets that remain after a job. If the replica lacks a file, a later entry repeats that. */
+    private void checkGaps(BrokerProcess replica) {
+        Map<Queue, Set<Long>> offsetsByQueue = new LinkedHashMap<>();
+        try {
+            for (TopicView topic : replica.state().topics().all()) {
+                for (int id = 0; id < topic.queueCount() && !topic.isCompacted(); id++) {
+                    offsetsByQueue.put(
+                            new Queue(topic.name(), id), storedOffsets(replica.state().queues(), topic.topicId(), id));
+                }
+            }
+        } catch (CorruptEntryException missingFile) {
+            return;
+        }
+        hasUncheckedJob = false;
+        offsetsByQueue.forEach((queue, offsets) -> {
+            if (endOffsets.containsKey(queue)) {
+                checker().onOffsetsAfterJob(queue, offsets);
+            }
+        });
+    }
+
+    private static Set<Long> storedOffsets(QueueIndex queues, int topicId, int queueId) {
+        Set<Long> offsets = new HashSet<>();
+        long end = queues.maxOffset(topicId, queueId);
+        for (long next = queues.minOffset(topicId, queueId); next < end; ) {
+            List<ConsecutiveMessageRange> ranges = queues.locate(
+                    topicId, queueId, new OffsetInterval(next, end), (int) (end - next), Integer.MAX_VALUE, Long.MAX_VALUE);
+            ranges.forEach(range ->
+                    LongStream.range(range.baseOffset(), range.endOffset()).forEach(offsets::add));
+            next = ranges.isEmpty() ? end : ranges.get(ranges.size() - 1).endOffset();
+        }
+        return offsets;
     }
 
     private static String keyOf(StoredMessage stored) {
@@ -90,7 +184,7 @@ final class SpaceObserver {
                 checker().onCut(offsets, millisOf(entry));
             }
             case DELETE_TOPIC ->
-                checker().onTopicDeleted(DeleteTopic.decode(payload).name());
+                simulation.checker().needs().onTopicDeleted(DeleteTopic.decode(payload).name());
             case ADD_FILE -> checker().onFileWritten();
             case COMMIT_FILES -> onJob(CommitHistoryFiles.decode(payload));
             default -> {}
@@ -160,14 +254,32 @@ final class SpaceObserver {
         simulation.time().schedule(VirtualTime.SECOND, this::checkProgress);
     }
 
-    /** Compares the queues of a replica with the model, if the replica has applied the whole log. */
-    void readQueues(BrokerProcess replica) {
+    private void checkCounts(ConsumerGroupTable groups, TopicView topic) {
+        SilentLossChecker losses = simulation.checker().losses();
+        losses.checkCountOfTopic(topic.name(), groups.messagesDeletedWithoutConsumerGroup(topic.topicId()));
+        for (var subscriber : groups.subscribers(topic.topicId())) {
+            losses.checkCountOfGroup(
+                    subscriber.group(),
+                    groups.group(subscriber.group()).orElseThrow().queues().stream()
+                            .mapToLong(QueueView::deletedUnreadCount)
+                            .sum());
+        }
+    }
+
+    /** Compares the queues and the loss counts of a replica with the model, if the replica has applied the whole log. */
+    void checkReplica(BrokerProcess replica) {
         if (replica.log().appliedIndex() < simulation.group().lastIndex()) {
             return;
         }
         QueueIndex queues = replica.state().queues();
         String name = replica.machine().id().toString();
         for (TopicView topic : replica.state().topics().all()) {
+            if (!endOffsets.containsKey(new Queue(topic.name(), 0))) {
+                continue;
+            }
+            if (!topic.isCompacted()) {
+                checkCounts(replica.state().consumerGroups(), topic);
+            }
             for (int id = 0; id < topic.queueCount(); id++) {
                 Stream<StoredMessage> messages = OffsetObserver.read(
                         replica,

@@ -2,6 +2,12 @@ package io.argosy.broker.simulation.leader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.argosy.broker.simulation.checker.NeedModel;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.wire.name.ResourceNames;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import io.argosy.broker.simulation.checker.CapacityModel;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.SpaceChecker;
@@ -33,11 +39,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** The topics and Kafka clients of the themes in which unread, read, expired, deleted and replaced messages compete for space. */
+/** The topics and clients of the themes in which needed and unneeded messages compete for space. */
 record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
 
     static final String TABLE = "table";
 
+    private static final byte READ_COMMITTED = 1;
     private static final int BODY_BYTES = 1_200;
     private static final int ROWS_PER_BATCH = 24;
     private static final List<RecordCodec> CODECS = List.of(RecordCodec.ZSTD, RecordCodec.GZIP, RecordCodec.LZ4);
@@ -51,39 +58,76 @@ record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
     /** A producer sends a multiple of the storage limit until a time. */
     record Load(double limitFraction, long endMillis) {}
 
+    /** Gets the result of a fetch. */
+    interface FetchListener {
+        void onRecord(long offset);
+
+        /** The response passes the offsets in [from, to) without a record. */
+        void onSkipped(long from, long to);
+
+        /** Ends a response without an error. */
+        void onFetched(long nextOffset);
+
+        void onOutOfRange();
+    }
+
     private SpaceChecker checker() {
         return simulation.checker().space();
     }
 
-    /** @param readUntilMillis the time at which the topic's consumer group stops; 0 if it has none */
+    /** @param readUntilMillis the time from which the topic's consumer group is absent; 0 if it has none */
     void startTopic(String topic, Duration retention, Load load, long readUntilMillis) {
+        createTopic(topic, new NeedModel.Settings(retention, false), queues -> {
+            produce(queues, load);
+            if (readUntilMillis > 0) {
+                var absence = new OffsetConsumer.Absence(
+                        readUntilMillis, simulation.script().durationMillis());
+                new OffsetConsumer(this, topic + "-group", queues, absence).start();
+            }
+        });
+    }
+
+    void createTopic(String topic, NeedModel.Settings settings, Consumer<List<Queue>> onCreated) {
         List<Queue> queues = IntStream.range(0, 1 + random.nextInt(2))
                 .mapToObj(id -> new Queue(topic, id))
                 .toList();
-        queues.forEach(queue -> checker().addQueue(queue, retention));
-        simulation
-                .checker()
-                .recordEvent(topic + " gets " + load + ", keeps it for " + retention + ", and is read until "
-                        + readUntilMillis);
+        simulation.checker().needs().addTopic(topic, settings);
+        simulation.checker().recordEvent(topic + " has " + queues.size() + " queues and " + settings);
         simulation.commitWithRetry(
                 now -> new CreateTopic(
                         now,
                         topic,
                         queues.size(),
-                        retention,
-                        FullLogPolicy.DELETE_OLDEST,
+                        settings.retention(),
+                        settings.refuses() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
                         TopicType.NORMAL,
                         0,
                         Optional.empty(),
                         PublishSettings.NONE),
-                index -> {
-                    produce(
-                            queues,
-                            load,
-                            () -> new TestRecordBatch()
-                                    .add(simulation.timeOfDayMillis(), null, randomBytes(BODY_BYTES)));
-                    commitOffsets(queues, readUntilMillis);
-                });
+                index -> onCreated.accept(queues));
+    }
+
+    void produce(List<Queue> queues, Load load) {
+        simulation.checker().recordEvent(queues.get(0).topic() + " gets " + load);
+        produce(queues, load, () -> new TestRecordBatch().add(simulation.timeOfDayMillis(), null, randomBody()));
+    }
+
+    void startRetryingConsumer(String group, String topic, RetryingConsumer.Behavior behavior) {
+        var settings = new ConsumerGroupSettings(
+                        Optional.of(RetryingConsumer.ATTEMPTS_MAX),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty())
+                .withAllFailPolicy(Optional.of(ConsumerGroupSettings.AllFailPolicy.GO_ON));
+        simulation
+                .checker()
+                .needs()
+                .addTopic(
+                        ResourceNames.DEAD_LETTER_PREFIX + group,
+                        new NeedModel.Settings(simulation.script().retention(), false));
+        simulation.commitWithRetry(
+                now -> new ConfigureConsumerGroup(now, group, settings),
+                index -> new RetryingConsumer(simulation, group, topic, behavior, random.split()).start());
     }
 
     void startTable(int keyCount, long maxLagMillis, Load load) {
@@ -114,23 +158,31 @@ record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
         return batch;
     }
 
+    byte[] randomBody() {
+        return randomBytes(BODY_BYTES);
+    }
+
+    /** Returns the time until a producer sends its next batch. */
+    long pauseNanos(Load load, int batchBytes) {
+        double batchCount = load.limitFraction * simulation.script().logBytesMax() / batchBytes;
+        return random.nextLong((long) (2 * load.endMillis * VirtualTime.MILLI / batchCount));
+    }
+
     private byte[] randomBytes(int count) {
         byte[] bytes = new byte[count];
         random.nextBytes(bytes);
         return bytes;
     }
 
-    /** Sends one batch at a time, and ends with an acknowledged one. */
+    /** Sends one batch at a time, and ends with an acknowledged one, or in a full topic. */
     private void produce(List<Queue> queues, Load load, Supplier<TestRecordBatch> batches) {
         Queue queue = queues.get(random.nextInt(queues.size()));
-        if (checker().isDeleted(queue)) {
+        if (!queue.topic().equals(TABLE) && simulation.checker().needs().isDeleted(queue.topic())) {
+            checker().onSendEnded(queue.topic());
             return;
         }
         ByteBuffer batch = batches.get().bytes();
-        long intervalNanos = (long) (load.endMillis
-                * VirtualTime.MILLI
-                * batch.remaining()
-                / (load.limitFraction * simulation.script().logBytesMax()));
+        long pauseNanos = pauseNanos(load, batch.remaining());
         var partition = new ProduceRequestData.PartitionProduceData()
                 .setIndex(queue.id())
                 .setRecords(MemoryRecords.readableRecords(batch));
@@ -146,11 +198,11 @@ record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
                     response.responses().iterator().next().partitionResponses().get(0);
             if (result.errorCode() == Errors.NONE.code()) {
                 acknowledged[0] = true;
-                checker().onAcknowledged(queue.topic());
+                checker().onSendEnded(queue.topic());
                 if (simulation.time().millis() < load.endMillis) {
                     simulation
                             .time()
-                            .schedule(random.nextLong(2 * intervalNanos), () -> produce(queues, load, batches));
+                            .schedule(pauseNanos, () -> produce(queues, load, batches));
                 }
             } else if (String.valueOf(result.errorMessage()).contains("topic " + TABLE + " rejects")) {
                 checker().onTableBlocked(result.errorMessage());
@@ -163,31 +215,47 @@ record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
         });
     }
 
-    private void commitOffsets(List<Queue> queues, long endMillis) {
-        if (simulation.time().millis() >= endMillis) {
-            return;
-        }
-        for (Queue queue : queues) {
-            long offset = checker().endOffset(queue);
-            var partition = new OffsetCommitRequestData.OffsetCommitRequestPartition()
-                    .setPartitionIndex(queue.id())
-                    .setCommittedOffset(offset);
-            var request = new OffsetCommitRequestData().setGroupId(queue.topic() + "-group");
-            request.topics()
-                    .add(new OffsetCommitRequestData.OffsetCommitRequestTopic()
-                            .setName(queue.topic())
-                            .setPartitions(List.of(partition)));
-            checker().onCommitRequested(queue, offset);
-            call(request, 8, new OffsetCommitResponseData(), response -> {
-                if (response.topics().get(0).partitions().get(0).errorCode() == Errors.NONE.code()) {
-                    checker().onCommitted(queue, offset);
-                }
-            });
-        }
-        simulation.time().schedule(random.nextLong(2, 8) * VirtualTime.SECOND, () -> commitOffsets(queues, endMillis));
+    /** Fetches committed records. The listener gets nothing if the request fails. */
+    void fetch(Queue queue, long from, FetchListener listener) {
+        var partition = new FetchRequestData.FetchPartition()
+                .setPartition(queue.id())
+                .setFetchOffset(from)
+                .setPartitionMaxBytes(64 * BODY_BYTES);
+        var request = new FetchRequestData().setIsolationLevel(READ_COMMITTED);
+        request.topics()
+                .add(new FetchRequestData.FetchTopic().setTopic(queue.topic()).setPartitions(List.of(partition)));
+        call(request, 12, new FetchResponseData(), response -> {
+            var result = response.responses().get(0).partitions().get(0);
+            if (result.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
+                listener.onOutOfRange();
+            } else if (result.errorCode() == Errors.NONE.code()) {
+                reportRecords((MemoryRecords) result.records(), from, listener);
+            }
+        });
     }
 
-    private <R extends ApiMessage> void call(ApiMessage request, int version, R response, Consumer<R> listener) {
+    private static void reportRecords(MemoryRecords records, long from, FetchListener listener) {
+        long expected = from;
+        long next = from;
+        for (var batch : records.batches()) {
+            for (var record : batch) {
+                if (!batch.isControlBatch() && record.offset() >= from) {
+                    if (record.offset() > expected) {
+                        listener.onSkipped(expected, record.offset());
+                    }
+                    listener.onRecord(record.offset());
+                    expected = record.offset() + 1;
+                }
+            }
+            next = batch.nextOffset();
+        }
+        if (next > expected) {
+            listener.onSkipped(expected, next);
+        }
+        listener.onFetched(next);
+    }
+
+    <R extends ApiMessage> void call(ApiMessage request, int version, R response, Consumer<R> listener) {
         KafkaSocket.toPresumedLeader(simulation, 0, random)
                 .ifPresent(socket -> socket.call(request, version, response, listener));
     }
