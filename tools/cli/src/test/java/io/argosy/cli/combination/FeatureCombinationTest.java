@@ -79,6 +79,24 @@ class FeatureCombinationTest {
                 "send with Kafka, open a transaction, stage an offset, change the leader, send in a transaction, commit, open a transaction, abort, compact");
     }
 
+    @Test
+    void retriesAndDeadLettersSurviveAFullStorage() throws Exception {
+        verifyScript(
+                Layout.ONE_BROKER_GROUP,
+                "open a transaction, retry a payment, dead-letter payments, retry a payment, dead-letter payments,"
+                        + " fill the storage, change the leader, commit, finish the payments");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"ONE_BROKER_GROUP", "REPLICATED_PARTICIPANT"})
+    void absentConsumerGroupGetsItsBacklogAfterAFullStorageAndARestore(Layout wanted) throws Exception {
+        verifyScript(
+                wanted,
+                "send with Kafka, retry a payment, leave a consumer group absent, dead-letter payments, fill the storage,"
+                        + " restart a replica and make it lead, restore, finish the payments");
+    }
+
     @LongRun
     @ParameterizedTest
     @EnumSource(names = {"REPLICATED_COORDINATOR", "REPLICATED_PARTICIPANT"})

@@ -1,5 +1,6 @@
 package io.argosy.cli.combination;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -26,6 +27,13 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
     /** Only Kafka producers can send to a compacted topic on several broker groups. */
     private static final Predicate<Scenario> ACCEPTS_ALL_PROTOCOLS =
             TOPIC_EXISTS.and(scenario -> !scenario.layout.isMapped() || !scenario.model.needsKeys);
+
+    /** A full storage first deletes the messages of deleted topics, and can leave a gap in the backup. */
+    private static final Predicate<Scenario> MAY_FILL_STORAGE =
+            TOPIC_EXISTS.and(scenario -> !scenario.isBackupEnabled());
+
+    private static final Predicate<Scenario> HAS_ROOM_FOR_PAYMENTS =
+            MAY_FILL_STORAGE.and(scenario -> scenario.payments.hasRoomForAStep());
 
     static final List<Operation> ALL = List.of(
             new Operation("send with Kafka", 20, TOPIC_EXISTS, ClientOperations::sendWithKafka),
@@ -65,8 +73,13 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("truncate", 14, HAS_MESSAGES, AdminOperations::truncate),
             new Operation("cut for space", 14, HAS_MESSAGES, AdminOperations::cutForSpace),
             new Operation("compact", 14, HAS_MESSAGES, AdminOperations::compact),
-            new Operation("move to history", 6, HAS_MESSAGES, AdminOperations::moveToHistory),
-            new Operation("delete the topic", 4, HAS_MESSAGES, AdminOperations::deleteTopic),
+            new Operation("move to history", 6, HAS_MESSAGES.and(scenario -> !scenario.payments.expiresWithin(Duration.ofDays(6))), AdminOperations::moveToHistory),
+            new Operation("retry a payment", 3, HAS_ROOM_FOR_PAYMENTS, (scenario, random) -> scenario.payments.retryOne(random)),
+            new Operation("dead-letter payments", 3, HAS_ROOM_FOR_PAYMENTS, (scenario, random) -> scenario.payments.deadLetterAll(random)),
+            new Operation("leave a consumer group absent", 2, HAS_ROOM_FOR_PAYMENTS, (scenario, random) -> scenario.payments.leaveAuditorsAbsent(random)),
+            new Operation("finish the payments", 8, scenario -> scenario.payments.hasUnfinishedMessages(), (scenario, random) -> scenario.payments.finishAll()),
+            new Operation("fill the storage", 6, MAY_FILL_STORAGE.and(scenario -> scenario.payments.exists()), (scenario, random) -> scenario.payments.fillStorage(random)),
+            new Operation("delete the topic", 4, HAS_MESSAGES.and(scenario -> !scenario.payments.exists()), AdminOperations::deleteTopic),
             new Operation("undelete the topic", 40, TOPIC_EXISTS.negate(), AdminOperations::undeleteTopic),
             new Operation(
                     "log in with a new key", 3, scenario -> true, (scenario, random) -> scenario.logInWithNewKey()),

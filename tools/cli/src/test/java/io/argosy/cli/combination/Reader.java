@@ -28,6 +28,7 @@ record Reader(String name, Check check) {
                     "Kafka lookup by time, read_uncommitted",
                     (scenario, random) -> ClientReaders.listOffsets(scenario, random, READ_UNCOMMITTED)),
             new Reader("journal", ClientReaders::fetchJournal),
+            new Reader("payments", (scenario, random) -> scenario.payments.verify()),
             ofTopic("Argosy pull consumer", ClientReaders::pullWithArgosy),
             ofTopic("Kafka consumer on a follower", FollowerReaders::fetch),
             ofTopic("Argosy pull consumer on a follower", FollowerReaders::pull),

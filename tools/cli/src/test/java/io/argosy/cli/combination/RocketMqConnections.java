@@ -60,11 +60,11 @@ final class RocketMqConnections implements AutoCloseable {
                 .build();
     }
 
-    private MessagingServiceGrpc.MessagingServiceBlockingStub grpc() {
+    MessagingServiceGrpc.MessagingServiceBlockingStub grpc() {
         return MessagingServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TestClusters.TIMEOUT);
     }
 
-    private static Resource resource(String name) {
+    static Resource resource(String name) {
         return Resource.newBuilder().setName(name).build();
     }
 
@@ -177,6 +177,13 @@ final class RocketMqConnections implements AutoCloseable {
 
     long offsetWithRemoting(RequestCode lookup, int queue, long timeMillis) throws IOException {
         var response = call(lookup, queue, Map.of("timestamp", "" + timeMillis));
+        assertThat(response.code()).as(response.remark()).isZero();
+        return Long.parseLong(response.field("offset"));
+    }
+
+    /** Looks up an offset in the first queue of another topic. */
+    long offsetOfOtherTopic(RequestCode lookup, String other) throws IOException {
+        var response = remoting.call(lookup.number(), Map.of("topic", other, "queueId", "0"), "");
         assertThat(response.code()).as(response.remark()).isZero();
         return Long.parseLong(response.field("offset"));
     }

@@ -2,6 +2,7 @@ package io.argosy.cli.combination;
 
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.BrokerInternals;
 import com.google.protobuf.Message;
 import io.argosy.admin.AdminClient;
 import io.argosy.broker.Broker;
@@ -50,6 +51,8 @@ final class Scenario implements AutoCloseable {
     /** A second, compacted topic with a partition on every broker group. Each transaction writes its ID to one of them. */
     final TopicModel journal;
 
+    final Payments payments;
+
     KafkaClients journalClients;
     KafkaClients kafka;
 
@@ -73,6 +76,7 @@ final class Scenario implements AutoCloseable {
         this.topic = topic;
         this.kafkaGroup = topic + "-kafka";
         this.pullGroup = topic + "-pull";
+        this.payments = new Payments(this);
         connect();
         var request = CreateTopicRequest.newBuilder()
                 .setName(topic)
@@ -222,11 +226,18 @@ final class Scenario implements AutoCloseable {
         layout.hosts().forEach(group -> admin(group, request));
     }
 
+    /** Returns the number of messages that one broker group has deleted before the consumer group has read them. */
+    long lossOf(String host, String consumerGroup) {
+        return BrokerInternals.stateOf(leader(host)).consumerGroups().group(consumerGroup).orElseThrow().queues().stream()
+                .mapToLong(queue -> queue.deletedUnreadCount())
+                .sum();
+    }
+
     boolean isBackupEnabled() {
         return leader("g1").backupState().mode().isArchiving();
     }
 
-    private void deletePermanently(String owner, String name) {
+    void deletePermanently(String owner, String name) {
         admin(
                 owner,
                 stub -> stub.deleteTopic(DeleteTopicRequest.newBuilder()
@@ -269,6 +280,7 @@ final class Scenario implements AutoCloseable {
                 deletePermanently(layout.groupOf(0), topic);
             }
             deletePermanently(layout.brokerGroups.get(0), journalTopic());
+            payments.deleteTopics();
             if (isBackupEnabled()) {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);
                 layout.brokerGroups.forEach(group -> admin(group, stub -> stub.changeBackup(request.build())));
