@@ -56,14 +56,13 @@ public final class SilentLossChecker {
 
     /** A fetch without a consumer group has passed the offsets in [from, to) with neither a record nor an error. */
     public void onSkipped(Queue queue, long from, long to) {
-        List<Message> skipped = between(queue, from, to);
-        Optional<Message> missed =
-                skipped.stream().filter(Message::isSurelyCommitted).findFirst();
-        if (missed.isPresent() && skipped.stream().noneMatch(message -> message.mayBeCounted)) {
-            throw new RuleViolation(
-                    Rule.NO_SILENT_SKIP,
-                    "",
-                    "a fetch continues at " + to + " instead of " + missed.get() + ", and nobody has counted a loss");
+        for (Message message : between(queue, from, to)) {
+            if (message.isSurelyCommitted() && !message.mayBeCounted) {
+                throw new RuleViolation(
+                        Rule.NO_SILENT_SKIP,
+                        "",
+                        "a fetch from " + from + " continues at " + to + ", but nobody has counted " + message + " as lost");
+            }
         }
     }
 

@@ -68,7 +68,7 @@ final class AdminOperations {
                     Long committed = offsets.get(queue);
                     if (committed != null) {
                         expectedLosses.put(
-                                group, lossOf(leader, group) + Math.max(0, offset - Math.max(start, committed)));
+                                group, scenario.lossOf(host, group) + Math.max(0, offset - Math.max(start, committed)));
                     }
                 });
         var offsets =
@@ -76,17 +76,11 @@ final class AdminOperations {
         BrokerInternals.commit(leader, new DeleteBefore(scenario.stepMillis, offsets, DeleteBefore.Cause.SPACE));
         awaitApplied(scenario, host, leader.node().readIndex().join());
         expectedLosses.forEach((group, loss) ->
-                assertThat(lossOf(leader, group)).as("loss of %s", group).isEqualTo(loss));
+                assertThat(scenario.lossOf(host, group)).as("loss of %s", group).isEqualTo(loss));
         if (offset > start) {
             model.cut(queue, offset);
         }
         return "before " + queue + "/" + offset;
-    }
-
-    private static long lossOf(Broker leader, String group) {
-        return stateOf(leader).consumerGroups().group(group).orElseThrow().queues().stream()
-                .mapToLong(queue -> queue.deletedUnreadCount())
-                .sum();
     }
 
     static String compact(Scenario scenario, RandomGenerator random) {
