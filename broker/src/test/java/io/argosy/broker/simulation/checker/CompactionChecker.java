@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.checker;
 
+import io.argosy.broker.state.topic.TopicLimits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -111,7 +112,7 @@ public final class CompactionChecker {
     public void addTopic(String topic, long minLagMillis, long deleteRetentionMillis) {
         policies.put(topic, new Policy(minLagMillis, deleteRetentionMillis));
         retention.markAsFloodTopic(topic);
-        retention.setRetention(topic, true, Long.MAX_VALUE);
+        retention.setRetention(topic, TopicLimits.RETENTION_FOREVER, Long.MAX_VALUE);
     }
 
     public boolean isCompacted(String topic) {

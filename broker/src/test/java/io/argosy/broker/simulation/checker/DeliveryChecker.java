@@ -645,6 +645,7 @@ final class DeliveryChecker implements RetentionChecker.Consumption {
         Long answered = group.firstResponseMillisByTopic.get(position.topic());
         return asked != null
                 && position.offset() >= minOffsets.getOrDefault(position.queueName(), 0L)
+                && !send.mayBeRemoved
                 && !group.seekingTopics.contains(position.topic())
                 && (!group.startsAtLatest
                         || group.seekedTopics.contains(position.topic())

@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.checker;
 
+import io.argosy.wire.name.ResourceNames;
 import java.util.TreeMap;
 import io.argosy.broker.simulation.checker.SendChecker.SendRecord;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ public final class HistoryChecker {
     private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker, retention);
     private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
+    private final Map<String, Long> offsetsAfterGaps = new TreeMap<>();
     private long now;
     private long lastDeadLetterMillis;
 
@@ -385,6 +387,7 @@ public final class HistoryChecker {
     public void onDeadLettered(String group, String id, boolean expired) {
         addTraceLine(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
         lastDeadLetterMillis = now;
+        retention.onDeadLettered(sends.recordOf(id).sent.topic(), ResourceNames.DEAD_LETTER_PREFIX + group);
         deletions.markPossiblyAcked(group, id);
         if (expired) {
             sends.recordOf(id).position.ifPresent(at -> retention.onExpired(now, at.topic(), at.queue(), at.offset()));
@@ -428,7 +431,9 @@ public final class HistoryChecker {
         if (!ids.isEmpty()) {
             addTraceLine(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
         }
-        sends.onPulled(reader, topic + "/" + queue, from, ids, next, deliveryChecker.onTrimmed(topic + "/" + queue));
+        String queueName = topic + "/" + queue;
+        long begin = Math.max(deliveryChecker.onTrimmed(queueName), offsetsAfterGaps.getOrDefault(queueName, 0L));
+        sends.onPulled(reader, queueName, from, ids, next, begin);
     }
 
     public void onGroupPauseChanged(String group, boolean paused) {
@@ -472,6 +477,17 @@ public final class HistoryChecker {
         boolean isRequested = retention.isDeletionRequested(topic, queue, offset - 1);
         deliveryChecker.onTrimmed(topic + "/" + queue, offset, isRequested ? Long.MAX_VALUE : keptSinceMillis, rule);
         retention.onDeleted(now, topic, queue, offset);
+    }
+
+    /** Acknowledged messages below the offset are deleted, although an unfinished one precedes them. */
+    public void onAcknowledgedDeleted(String topic, int queue, long offset) {
+        addTraceLine(topic + "/" + queue + " loses its acknowledged messages below " + offset);
+        offsetsAfterGaps.merge(topic + "/" + queue, offset, Math::max);
+        for (String id : retention.onAcknowledgedDeleted(now, topic, queue, offset)) {
+            if (sends.contains(id)) {
+                sends.recordOf(id).mayBeRemoved = true;
+            }
+        }
     }
 
     /** The replicas that have applied the whole log report how many messages were deleted unread. */

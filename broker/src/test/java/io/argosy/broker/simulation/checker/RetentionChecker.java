@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.checker;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -58,6 +59,10 @@ public final class RetentionChecker {
         long reserveBytes;
         boolean rejectsWhenFull;
         boolean retainsForever;
+        boolean keepsForReplays;
+        /** It is the dead-letter queue of a topic with undeletable messages. */
+        boolean hasProtectedDeadLetters;
+
         long queueBytesMax = Long.MAX_VALUE;
         /** No consumer group reads it, and its backlog can exceed the pool. */
         boolean isFloodTopic;
@@ -71,17 +76,22 @@ public final class RetentionChecker {
         }
 
         boolean mayBeUndeletable() {
-            return retainsForever || rejectsWhenFull;
+            return retainsForever || rejectsWhenFull || hasProtectedDeadLetters;
         }
     }
 
     private final Consumption consumption;
     private final Map<String, Topic> topics = new TreeMap<>();
     private final Set<String> uncheckedTopics = new HashSet<>();
+
+    /** The acknowledged messages that a job may have replaced by gaps. */
+    private final Set<MessageRecord> removableMessages = new HashSet<>();
+
     private long limitBytes;
     private long reservePoolBytes;
     private boolean hasReserves;
     private boolean hasHistoryRules;
+    private boolean keepsNeededMessages;
     private boolean poolMayBeReduced;
     private long retentionMillis;
 
@@ -114,8 +124,15 @@ public final class RetentionChecker {
         hasHistoryRules = true;
     }
 
-    public void setRetention(String name, boolean forever, long queueBytesMax) {
-        topic(name).retainsForever = forever;
+    /** All further deletions follow the rules of feature level 23. */
+    public void enableNeedRules() {
+        keepsNeededMessages = true;
+    }
+
+    public void setRetention(String name, Duration period, long queueBytesMax) {
+        var settings = new NeedModel.Settings(period, false);
+        topic(name).retainsForever = settings.isForever();
+        topic(name).keepsForReplays = settings.keepsForReplays();
         topic(name).queueBytesMax = queueBytesMax;
     }
 
@@ -152,6 +169,24 @@ public final class RetentionChecker {
     public void onStored(String id, String name, int queue, long offset, long entryBytes, long nowMillis) {
         topic(name).messages(queue).add(new MessageRecord(id, name, queue, offset, entryBytes, nowMillis));
         topic(name).retainedBytesMax += entryBytes + FILE_OVERHEAD_BYTES;
+    }
+
+    /** A message of the origin has moved to the dead-letter queue, where it may keep its protection. */
+    void onDeadLettered(String origin, String deadLetterTopic) {
+        topic(deadLetterTopic).hasProtectedDeadLetters |= topic(origin).mayBeUndeletable();
+    }
+
+    /** Jobs may replace the acknowledged messages below the offset by gaps. Returns the IDs of those that can be acknowledged. */
+    List<String> onAcknowledgedDeleted(long now, String name, int queue, long offset) {
+        findOversizedTopics(now);
+        Topic topic = topic(name);
+        List<MessageRecord> removable =
+                messagesBetween(topic, queue, topic.startOffsets.getOrDefault(queue, 0L), offset).stream()
+                        .filter(message -> !consumption.isSurelyUnread(message, now - USAGE_MEASUREMENT_AGE_MILLIS_MAX))
+                        .toList();
+        removable.forEach(message -> requireDeletable(now, message, "may be replaced by a gap"));
+        removableMessages.addAll(removable);
+        return removable.stream().map(MessageRecord::id).toList();
     }
 
     /** The queue has a new start offset. */
@@ -232,7 +267,7 @@ public final class RetentionChecker {
         if (hasHistoryRules
                 && (topic.retainsForever
                         || overfullMillis < since
-                        || (topic.oversizedMillis < since && consumption.isSurelyUnread(message, since)))) {
+                        || (topic.oversizedMillis < since && isSurelyNeeded(message, since)))) {
             throw new RuleViolation(
                     Rule.RETAINED,
                     message.id,
@@ -253,6 +288,10 @@ public final class RetentionChecker {
                     message.id + " " + what + " unread, although " + message.topic + " has at most "
                             + unreadBytesMax(topic, since) + " unread bytes, and the pool has " + reservePoolBytes);
         }
+    }
+
+    private boolean isSurelyNeeded(MessageRecord message, long since) {
+        return (keepsNeededMessages && topic(message.topic).keepsForReplays) || consumption.isSurelyUnread(message, since);
     }
 
     private boolean backlogFitsPoolShare(Topic topic, long since) {
@@ -306,10 +345,14 @@ public final class RetentionChecker {
         }
     }
 
-    /** A replica has read a queue, and must have found exactly the messages in [from, to). */
+    /** A replica has read a queue, and must have found exactly the messages in [from, to), apart from permitted gaps. */
     public void checkRead(String replica, String name, int queue, long from, long to, Map<Long, String> idsByOffset) {
         Map<Long, String> stored = new TreeMap<>();
-        messagesBetween(topic(name), queue, from, to).forEach(message -> stored.put(message.offset, message.id));
+        for (MessageRecord message : messagesBetween(topic(name), queue, from, to)) {
+            if (idsByOffset.containsKey(message.offset) || !removableMessages.contains(message)) {
+                stored.put(message.offset, message.id);
+            }
+        }
         if (!stored.equals(idsByOffset)) {
             throw new RuleViolation(
                     Rule.READABLE,

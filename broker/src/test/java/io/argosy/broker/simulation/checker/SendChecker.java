@@ -42,6 +42,9 @@ final class SendChecker {
 
         boolean stored;
         boolean rejected;
+        /** Every consumer group had acknowledged it when a lack of space replaced such messages by gaps. */
+        boolean mayBeRemoved;
+
         Optional<Position> position = Optional.empty();
         /** The position in the producer's response. A redrive changes only {@link #position}. */
         Optional<Position> firstPosition = Optional.empty();
@@ -191,7 +194,7 @@ final class SendChecker {
         }
     }
 
-    /** @param begin the first retained offset of the queue */
+    /** @param begin the first offset of the queue that is available to readers by offset */
     void onPulled(String reader, String queueName, long from, List<String> ids, long next, long begin) {
         List<String> there = records.values().stream()
                 .filter(send -> send.positionMatches(

@@ -247,6 +247,9 @@ final class BrokerSimulation {
         if (level >= Feature.HISTORY_FILES.level()) {
             checker().retention().enableHistoryRules();
         }
+        if (level == Feature.LEVEL_SUPPORTED) {
+            checker().retention().enableNeedRules();
+        }
         for (TopicPlan plan : topics) {
             checker().addTopic(plan.name(), plan.fifo());
             plan.publishSettings()
@@ -310,7 +313,7 @@ final class BrokerSimulation {
 
     private void configureRetention(String topic, RetentionPlan plan, Consumer<Long> done) {
         checker().recordEvent(topic + " has " + plan);
-        checker().retention().setRetention(topic, plan.isForever(), plan.queueBytesMax());
+        checker().retention().setRetention(topic, plan.period(), plan.queueBytesMax());
         TopicSettings settings = retentionSettings(Optional.empty(), Optional.of(plan.period()))
                 .withSizeLimit(Optional.of(RetentionSizeLimit.of(plan.queueBytesMax())));
         commitWithRetry(now -> new ConfigureTopic(now, topic, settings), done);
@@ -320,6 +323,8 @@ final class BrokerSimulation {
         fileObserver.onCommitted(entry);
         if (script.hasSpaceWorkload()) {
             spaceObserver.onCommitted(entry);
+        } else {
+            offsetObserver.onCommitted(entry);
         }
         if (script.hasKafkaTransactions()) {
             eventOf(entry).ifPresent(checker::count);

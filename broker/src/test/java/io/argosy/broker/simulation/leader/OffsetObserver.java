@@ -1,5 +1,10 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.broker.state.command.Command;
+import java.util.Objects;
+import java.util.NavigableMap;
 import io.argosy.broker.state.queue.OffsetInterval;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
@@ -40,6 +45,7 @@ final class OffsetObserver {
     private static final int MESSAGES_PER_READ = 16;
 
     private final BrokerSimulation simulation;
+    private final Map<Integer, String> topicNames = new TreeMap<>();
     private final Map<String, Long> endOffsets = new TreeMap<>();
     private final Map<String, Long> startOffsets = new TreeMap<>();
     /**
@@ -69,6 +75,7 @@ final class OffsetObserver {
     void onEndOffsetAdvanced(BrokerProcess process, int topicId, int queueId, long end) {
         TopicView topic =
                 process.state().topics().topicIncludingDeleted(topicId).orElseThrow();
+        topicNames.put(topicId, topic.name());
         String queue = topic.name() + "/" + queueId;
         long from = endOffsets.getOrDefault(queue, 0L);
         if (stopped || end <= from) {
@@ -81,6 +88,19 @@ final class OffsetObserver {
         }
         read(process, topicId, queueId, from, end)
                 .forEach(stored -> reportStoredMessage(topic.name(), queueId, stored));
+    }
+
+    void onCommitted(LogEntry entry) {
+        if (entry.type() != EntryType.COMMAND || Command.kindOf(entry.payload()) != Command.Kind.DELETE_BEFORE) {
+            return;
+        }
+        DeleteBefore command = DeleteBefore.decode(entry.payload().duplicate());
+        if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
+            for (DeleteBefore.StartOffset end : command.offsets()) {
+                String topic = Objects.requireNonNull(topicNames.get(end.topicId()));
+                simulation.checker().onAcknowledgedDeleted(topic, end.queueId(), end.offset());
+            }
+        }
     }
 
     /** Returns the retained messages in a range of offsets, up to the first one that the replica cannot read. */
@@ -348,11 +368,12 @@ final class OffsetObserver {
             for (int queueId = 0; isRead && queueId < topic.queueCount(); queueId++) {
                 long start = queues.minOffset(topic.topicId(), queueId);
                 long end = queues.maxOffset(topic.topicId(), queueId);
-                Map<Long, String> idsByOffset = new TreeMap<>();
+                NavigableMap<Long, String> idsByOffset = new TreeMap<>();
                 read(replica, topic.topicId(), queueId, start, end)
                         .forEach(stored -> idsByOffset.put(stored.offset(), idOf(stored)));
                 // The read itself may have found a damaged file.
-                long wantedEnd = replica.log().isBackfilling() ? start + idsByOffset.size() : end;
+                long readEnd = idsByOffset.isEmpty() ? start : idsByOffset.lastKey() + 1;
+                long wantedEnd = replica.log().isBackfilling() ? readEnd : end;
                 simulation
                         .checker()
                         .retention()

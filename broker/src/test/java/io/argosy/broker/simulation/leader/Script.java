@@ -261,11 +261,7 @@ record Script(
             boolean backsOffWhenAllDeliveriesFail,
             Optional<Duration> ackTimeout) {}
 
-    record RetentionPlan(Duration period, long queueBytesMax) {
-        boolean isForever() {
-            return period.equals(TopicLimits.RETENTION_FOREVER);
-        }
-    }
+    record RetentionPlan(Duration period, long queueBytesMax) {}
 
     /** Something that a client, an operator or the world does. */
     record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}

@@ -174,20 +174,23 @@ final class SpaceObserver {
         }
         ByteBuffer payload = entry.payload().duplicate();
         switch (Command.kindOf(payload)) {
-            case DELETE_BEFORE -> {
-                Map<Queue, Long> offsets = new LinkedHashMap<>();
-                DeleteBefore.decode(payload)
-                        .offsets()
-                        .forEach(start ->
-                                offsets.put(new Queue(nameOf(start.topicId()), start.queueId()), start.offset()));
-                simulation.checker().recordEvent("the start offsets rise to " + offsets);
-                checker().onCut(offsets, millisOf(entry));
-            }
+            case DELETE_BEFORE -> onDeletion(DeleteBefore.decode(payload), millisOf(entry));
             case DELETE_TOPIC ->
                 simulation.checker().needs().onTopicDeleted(DeleteTopic.decode(payload).name());
             case ADD_FILE -> checker().onFileWritten();
             case COMMIT_FILES -> onJob(CommitHistoryFiles.decode(payload));
             default -> {}
+        }
+    }
+
+    /** Acknowledged messages behind an unfinished one are deleted by later jobs, which {@link #checkGaps} reports. */
+    private void onDeletion(DeleteBefore command, long millis) {
+        Map<Queue, Long> offsets = new LinkedHashMap<>();
+        command.offsets()
+                .forEach(start -> offsets.put(new Queue(nameOf(start.topicId()), start.queueId()), start.offset()));
+        simulation.checker().recordEvent("a deletion with the cause " + command.cause() + " ends at " + offsets);
+        if (command.cause() != DeleteBefore.Cause.ACKNOWLEDGED) {
+            checker().onCut(offsets, millis);
         }
     }
 
