@@ -73,13 +73,18 @@ enum NeedSituation {
                         group,
                         topic(),
                         new RetryingConsumer.Behavior(0, 30 + random.nextInt(200), delayMillis, Absence.NONE));
-                startSecondGroup(workload, queues, random.nextInt(3) == 0);
+                if (random.nextInt(3) == 0) {
+                    var absence = new Absence(random.nextLong(10_000, endMillis), endMillis);
+                    new OffsetConsumer(workload, topic() + "-second", queues, absence).start();
+                }
             }
             case ABSENT_GROUP -> {
                 workload.produce(queues, load);
                 var absence = new Absence(random.nextLong(10_000, endMillis / 4), endMillis);
                 new OffsetConsumer(workload, group, queues, absence).start();
-                startSecondGroup(workload, queues, random.nextBoolean());
+                if (random.nextBoolean()) {
+                    new OffsetConsumer(workload, topic() + "-second", queues, Absence.NONE).start();
+                }
             }
             case REPLAYS, LEDGER -> {
                 workload.produce(queues, this == LEDGER ? new Load(random.nextDouble(0.1, 0.3), endMillis / 3) : load);
@@ -101,9 +106,4 @@ enum NeedSituation {
         }
     }
 
-    private void startSecondGroup(SpaceWorkload workload, List<Queue> queues, boolean isWanted) {
-        if (isWanted) {
-            new OffsetConsumer(workload, topic() + "-second", queues, Absence.NONE).start();
-        }
-    }
 }

@@ -201,10 +201,13 @@ final class SpaceObserver {
     private void onJob(CommitHistoryFiles job) {
         liveFileIds.addAll(job.stagedIds());
         job.retiredIds().forEach(liveFileIds::remove);
+        // A job that leaves gaps in another topic has a compaction progress too.
+        var compaction =
+                job.compaction().filter(progress -> nameOf(progress.topicId()).equals(SpaceWorkload.TABLE));
         checker()
                 .table()
                 .onJob(
-                        job.compaction().isPresent(),
+                        compaction.isPresent(),
                         files(job.retiredIds())
                                 .mapToLong(AddHistoryFile::sizeBytes)
                                 .sum(),
@@ -215,7 +218,7 @@ final class SpaceObserver {
                                 .mapToLong(HistoryExtent::endOffset)
                                 .max()
                                 .orElse(0));
-        job.compaction().filter(progress -> progress.cleanIndex() > cleanIndex).ifPresent(progress -> {
+        compaction.filter(progress -> progress.cleanIndex() > cleanIndex).ifPresent(progress -> {
             cleanIndex = progress.cleanIndex();
             long bytes = tableExtents(liveFileIds)
                     .filter(extent -> extent.firstLogIndex() <= cleanIndex)
