@@ -1,7 +1,7 @@
 package io.argosy.chaos.history;
 
-import java.util.EnumSet;
 import io.argosy.chaos.history.MessageHistoryTable.Block;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -118,7 +118,8 @@ final class RetentionTrimTracker {
         }
         return block.queueKeys[i] == 0
                 ? block.sendStartTimes[i] <= latestTrimmedSendTimeMillis
-                        || (block.isSent(i) && explainedTopics.contains(block.kind(i).topic()))
+                        || (block.isSent(i)
+                                && explainedTopics.contains(block.kind(i).topic()))
                 : isBelowFirstOffset(block, i);
     }
 

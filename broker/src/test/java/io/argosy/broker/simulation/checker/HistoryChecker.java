@@ -1,14 +1,14 @@
 package io.argosy.broker.simulation.checker;
 
-import io.argosy.wire.name.ResourceNames;
-import java.util.TreeMap;
 import io.argosy.broker.simulation.checker.SendChecker.SendRecord;
+import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Records the events of clients and queues, and throws {@link RuleViolation} as soon as they violate a {@link Rule}.

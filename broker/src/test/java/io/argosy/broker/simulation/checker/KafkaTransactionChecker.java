@@ -1,6 +1,5 @@
 package io.argosy.broker.simulation.checker;
 
-import java.util.function.Consumer;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**

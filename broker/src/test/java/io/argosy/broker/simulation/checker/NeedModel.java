@@ -325,7 +325,9 @@ public final class NeedModel {
             hasGroup |= surelyCounts(group);
             isAcknowledgedByAll &= message.ackOf(group).confirmedMillis <= knownMillis && !group.mayBeRecreated;
         }
-        return needOf(message, knownMillis, message.wasAbortedAt(knownMillis), hasGroup && isAcknowledgedByAll);
+        Need need = needOf(message, knownMillis, message.wasAbortedAt(knownMillis), hasGroup && isAcknowledgedByAll);
+        // A topic with a long retention ranks by its whole size, which includes its aborted records.
+        return need == Need.FINISHED && message.topic.settings.keepsForReplays() ? Need.REPLAYABLE : need;
     }
 
     private Need needOf(Message message, long atMillis, boolean isAborted, boolean isAcknowledged) {

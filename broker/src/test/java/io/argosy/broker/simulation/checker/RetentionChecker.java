@@ -291,7 +291,8 @@ public final class RetentionChecker {
     }
 
     private boolean isSurelyNeeded(MessageRecord message, long since) {
-        return (keepsNeededMessages && topic(message.topic).keepsForReplays) || consumption.isSurelyUnread(message, since);
+        return (keepsNeededMessages && topic(message.topic).keepsForReplays)
+                || consumption.isSurelyUnread(message, since);
     }
 
     private boolean backlogFitsPoolShare(Topic topic, long since) {

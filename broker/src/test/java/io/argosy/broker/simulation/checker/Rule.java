@@ -79,8 +79,7 @@ public enum Rule {
     POSITION_KEPT(
             "concepts/guarantees.md#retention",
             "A consumer group with stored or counted unread messages continues at its offsets, after an absence and after a cut."),
-    NO_SILENT_SKIP(
-            "concepts/guarantees.md#retention", "A Kafka fetch skips only cuts that were counted as a loss."),
+    NO_SILENT_SKIP("concepts/guarantees.md#retention", "A Kafka fetch skips only cuts that were counted as a loss."),
     TXN_NOT_CUT(
             "guides/kafka-transactions.md#rules",
             "A lack of space aborts an open Kafka transaction exactly if it cuts its records."),

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.argosy.broker.simulation.checker.NeedModel.Settings;
 import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.CompactionChecker.Write;
 import io.argosy.broker.simulation.checker.KafkaTransactionChecker.Transaction;
+import io.argosy.broker.simulation.checker.NeedModel.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

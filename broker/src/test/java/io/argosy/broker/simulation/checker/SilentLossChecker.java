@@ -61,7 +61,8 @@ public final class SilentLossChecker {
                 throw new RuleViolation(
                         Rule.NO_SILENT_SKIP,
                         "",
-                        "a fetch from " + from + " continues at " + to + ", but nobody has counted " + message + " as lost");
+                        "a fetch from " + from + " continues at " + to + ", but nobody has counted " + message
+                                + " as lost");
             }
         }
     }
@@ -103,7 +104,9 @@ public final class SilentLossChecker {
         checkCount(
                 name,
                 count,
-                deleted.stream().filter(message -> message.isSurelyUnreadBy(group)).count(),
+                deleted.stream()
+                        .filter(message -> message.isSurelyUnreadBy(group))
+                        .count(),
                 deleted.stream()
                         .filter(message -> message.ackOf(group).confirmedMillis >= message.deletedMillis)
                         .count());
@@ -121,11 +124,9 @@ public final class SilentLossChecker {
         }
     }
 
-    /** Leaves out the records that were aborted first. */
+    /** Includes aborted records, because the counts are differences of offsets (docs/adr/0112). */
     private List<Message> deletedMessages(String topic) {
-        return needs.topic(topic).messages().stream()
-                .filter(message -> message.isDeleted() && !message.wasAbortedAt(message.deletedMillis - 1))
-                .toList();
+        return needs.topic(topic).messages().stream().filter(Message::isDeleted).toList();
     }
 
     private static void checkCount(String owner, long count, long min, long max) {

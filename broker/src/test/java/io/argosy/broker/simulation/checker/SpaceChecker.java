@@ -224,8 +224,8 @@ public final class SpaceChecker {
         long bytes = table.currentBytes();
         for (Topic topic : needs.topics()) {
             List<Message> retained = topic.retained();
-            long needed = bytesOf(retained, message -> needs.highestNeed(message, millis)
-                    .isAtLeast(Need.REPLAYABLE));
+            long needed = bytesOf(
+                    retained, message -> needs.highestNeed(message, millis).isAtLeast(Need.REPLAYABLE));
             long undeletable = bytesOf(retained, message -> needs.highestNeed(message, millis) == Need.UNDELETABLE);
             bytes += Math.max(undeletable, Math.min(needed, topicBytes));
         }
@@ -241,7 +241,7 @@ public final class SpaceChecker {
                 if (!need.isAtLeast(highest)) {
                     break;
                 }
-                // A move has already freed the space of an aborted record.
+                // A job may already have freed the space of an aborted record.
                 bytes += highest == need && message.isSurelyCommitted() ? message.bytes : 0;
             }
         }

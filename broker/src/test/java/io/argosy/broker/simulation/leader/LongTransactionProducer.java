@@ -64,8 +64,7 @@ final class LongTransactionProducer {
     }
 
     private void init() {
-        var request =
-                new InitProducerIdRequestData().setTransactionalId(topic).setTransactionTimeoutMs(TIMEOUT_MILLIS);
+        var request = new InitProducerIdRequestData().setTransactionalId(topic).setTransactionTimeoutMs(TIMEOUT_MILLIS);
         call(
                 request,
                 4,
@@ -85,7 +84,8 @@ final class LongTransactionProducer {
         epoch = newEpoch;
         sequences.clear();
         transaction = topic + "-t" + ++transactionCount;
-        endMillis = Math.min(behavior.load.endMillis(), millis + workload.random().nextLong(behavior.openMillisMax));
+        endMillis =
+                Math.min(behavior.load.endMillis(), millis + workload.random().nextLong(behavior.openMillisMax));
         checker().needs().onTransactionBegun(transaction);
         checker().recordEvent(transaction + " begins");
         sendNext();
@@ -97,10 +97,8 @@ final class LongTransactionProducer {
                 .producer(producerId, epoch, sequences.getOrDefault(queue, 0))
                 .add(simulation.timeOfDayMillis(), transaction.getBytes(UTF_8), workload.randomBody())
                 .bytes();
-        send(
-                queue,
-                TestRecordBatch.withChecksum(
-                        batch.putShort(RecordBatch.ATTRIBUTES_POSITION, (short) RecordBatch.TRANSACTIONAL_FLAG)));
+        send(queue, TestRecordBatch.withChecksum(batch.putShort(RecordBatch.ATTRIBUTES_POSITION, (short)
+                RecordBatch.TRANSACTIONAL_FLAG)));
     }
 
     /** Aborts the transaction if its time ends while the outcome of a batch is unknown, or while the topic is full. */

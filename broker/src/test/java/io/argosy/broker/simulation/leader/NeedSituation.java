@@ -105,5 +105,4 @@ enum NeedSituation {
             }
         }
     }
-
 }

@@ -93,9 +93,7 @@ final class OffsetConsumer {
                 return;
             }
         }
-        simulation
-                .time()
-                .schedule(2 * KafkaSocket.TIMEOUT_NANOS + random.nextLong(3 * VirtualTime.SECOND), this::poll);
+        simulation.time().schedule(2 * KafkaSocket.TIMEOUT_NANOS + random.nextLong(3 * VirtualTime.SECOND), this::poll);
     }
 
     private void join() {
@@ -176,9 +174,8 @@ final class OffsetConsumer {
         request.topics()
                 .add(new OffsetFetchRequestData.OffsetFetchRequestTopic()
                         .setName(topic)
-                        .setPartitionIndexes(progressByQueue.keySet().stream()
-                                .map(Queue::id)
-                                .toList()));
+                        .setPartitionIndexes(
+                                progressByQueue.keySet().stream().map(Queue::id).toList()));
         workload.call(request, 7, new OffsetFetchResponseData(), response -> {
             if (response.errorCode() != Errors.NONE.code()) {
                 return;

@@ -1,32 +1,32 @@
 package io.argosy.broker.simulation.leader;
 
-import io.argosy.raft.EntryType;
-import io.argosy.raft.LogEntry;
-import io.argosy.broker.state.command.Command;
-import java.util.Objects;
-import java.util.NavigableMap;
-import io.argosy.broker.state.queue.OffsetInterval;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.simulation.checker.CompactionChecker.Copy;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
 import io.argosy.broker.simulation.checker.DeletionChecker;
+import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -116,7 +116,13 @@ final class OffsetObserver {
                 next = messages.get(messages.size() - 1).offset() + 1) {
             List<ConsecutiveMessageRange> ranges;
             try {
-                ranges = queues.locate(topicId, queueId, new OffsetInterval(next, end), (int) Math.min(MESSAGES_PER_READ, end - next), Integer.MAX_VALUE, Long.MAX_VALUE);
+                ranges = queues.locate(
+                        topicId,
+                        queueId,
+                        new OffsetInterval(next, end),
+                        (int) Math.min(MESSAGES_PER_READ, end - next),
+                        Integer.MAX_VALUE,
+                        Long.MAX_VALUE);
             } catch (CorruptEntryException unreadable) {
                 break;
             }

@@ -7,7 +7,8 @@ record ReplayingReader(SpaceWorkload workload, Queue queue) implements SpaceWork
 
     void start() {
         BrokerSimulation simulation = workload.simulation();
-        workload.fetch(queue, workload.random().nextLong(simulation.checker().needs().endOffset(queue) + 1), this);
+        workload.fetch(
+                queue, workload.random().nextLong(simulation.checker().needs().endOffset(queue) + 1), this);
         simulation.time().schedule(workload.random().nextLong(20 * VirtualTime.SECOND), this::start);
     }
 

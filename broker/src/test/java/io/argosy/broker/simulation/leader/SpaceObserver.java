@@ -1,29 +1,27 @@
 package io.argosy.broker.simulation.leader;
 
-import io.argosy.broker.simulation.checker.SilentLossChecker;
-import io.argosy.broker.state.group.ConsumerGroupTable;
-import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
-import io.argosy.broker.state.queue.OffsetInterval;
-import io.argosy.proto.v2.Message;
-import io.argosy.raft.RaftNode.CorruptEntryException;
-import io.argosy.wire.name.ResourceNames;
-import java.util.Optional;
-import java.util.stream.LongStream;
 import io.argosy.broker.simulation.checker.CapacityModel;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
+import io.argosy.broker.simulation.checker.SilentLossChecker;
 import io.argosy.broker.simulation.checker.SpaceChecker;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.OffsetInterval;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Message;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,9 +30,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Reports the messages, cuts and jobs of a {@link SpaceWorkload} to the checker, in the order of the log. */
@@ -133,7 +133,8 @@ final class SpaceObserver {
             for (TopicView topic : replica.state().topics().all()) {
                 for (int id = 0; id < topic.queueCount() && !topic.isCompacted(); id++) {
                     offsetsByQueue.put(
-                            new Queue(topic.name(), id), storedOffsets(replica.state().queues(), topic.topicId(), id));
+                            new Queue(topic.name(), id),
+                            storedOffsets(replica.state().queues(), topic.topicId(), id));
                 }
             }
         } catch (CorruptEntryException missingFile) {
@@ -152,7 +153,12 @@ final class SpaceObserver {
         long end = queues.maxOffset(topicId, queueId);
         for (long next = queues.minOffset(topicId, queueId); next < end; ) {
             List<ConsecutiveMessageRange> ranges = queues.locate(
-                    topicId, queueId, new OffsetInterval(next, end), (int) (end - next), Integer.MAX_VALUE, Long.MAX_VALUE);
+                    topicId,
+                    queueId,
+                    new OffsetInterval(next, end),
+                    (int) (end - next),
+                    Integer.MAX_VALUE,
+                    Long.MAX_VALUE);
             ranges.forEach(range ->
                     LongStream.range(range.baseOffset(), range.endOffset()).forEach(offsets::add));
             next = ranges.isEmpty() ? end : ranges.get(ranges.size() - 1).endOffset();
@@ -176,7 +182,10 @@ final class SpaceObserver {
         switch (Command.kindOf(payload)) {
             case DELETE_BEFORE -> onDeletion(DeleteBefore.decode(payload), millisOf(entry));
             case DELETE_TOPIC ->
-                simulation.checker().needs().onTopicDeleted(DeleteTopic.decode(payload).name());
+                simulation
+                        .checker()
+                        .needs()
+                        .onTopicDeleted(DeleteTopic.decode(payload).name());
             case ADD_FILE -> checker().onFileWritten();
             case COMMIT_FILES -> onJob(CommitHistoryFiles.decode(payload));
             default -> {}

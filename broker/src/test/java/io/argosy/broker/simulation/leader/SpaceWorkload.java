@@ -2,17 +2,14 @@ package io.argosy.broker.simulation.leader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.broker.simulation.checker.NeedModel;
-import io.argosy.broker.state.command.ConfigureConsumerGroup;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.wire.name.ResourceNames;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchResponseData;
 import io.argosy.broker.simulation.checker.CapacityModel;
 import io.argosy.broker.simulation.checker.CompactionChecker.Queue;
+import io.argosy.broker.simulation.checker.NeedModel;
 import io.argosy.broker.simulation.checker.SpaceChecker;
 import io.argosy.broker.state.command.CleanupPolicy;
 import io.argosy.broker.state.command.CompactionPolicy;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
@@ -22,6 +19,7 @@ import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -31,8 +29,8 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.message.OffsetCommitRequestData;
-import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -200,9 +198,7 @@ record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
                 acknowledged[0] = true;
                 checker().onSendEnded(queue.topic());
                 if (simulation.time().millis() < load.endMillis) {
-                    simulation
-                            .time()
-                            .schedule(pauseNanos, () -> produce(queues, load, batches));
+                    simulation.time().schedule(pauseNanos, () -> produce(queues, load, batches));
                 }
             } else if (String.valueOf(result.errorMessage()).contains("topic " + TABLE + " rejects")) {
                 checker().onTableBlocked(result.errorMessage());

@@ -73,13 +73,41 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("truncate", 14, HAS_MESSAGES, AdminOperations::truncate),
             new Operation("cut for space", 14, HAS_MESSAGES, AdminOperations::cutForSpace),
             new Operation("compact", 14, HAS_MESSAGES, AdminOperations::compact),
-            new Operation("move to history", 6, HAS_MESSAGES.and(scenario -> !scenario.payments.expiresWithin(Duration.ofDays(6))), AdminOperations::moveToHistory),
-            new Operation("retry a payment", 3, HAS_ROOM_FOR_PAYMENTS, (scenario, random) -> scenario.payments.retryOne(random)),
-            new Operation("dead-letter payments", 3, HAS_ROOM_FOR_PAYMENTS, (scenario, random) -> scenario.payments.deadLetterAll(random)),
-            new Operation("leave a consumer group absent", 2, HAS_ROOM_FOR_PAYMENTS, (scenario, random) -> scenario.payments.leaveAuditorsAbsent(random)),
-            new Operation("finish the payments", 8, scenario -> scenario.payments.hasUnfinishedMessages(), (scenario, random) -> scenario.payments.finishAll()),
-            new Operation("fill the storage", 6, MAY_FILL_STORAGE.and(scenario -> scenario.payments.exists()), (scenario, random) -> scenario.payments.fillStorage(random)),
-            new Operation("delete the topic", 4, HAS_MESSAGES.and(scenario -> !scenario.payments.exists()), AdminOperations::deleteTopic),
+            new Operation(
+                    "move to history",
+                    6,
+                    HAS_MESSAGES.and(scenario -> !scenario.payments.expiresWithin(Duration.ofDays(6))),
+                    AdminOperations::moveToHistory),
+            new Operation(
+                    "retry a payment",
+                    3,
+                    HAS_ROOM_FOR_PAYMENTS,
+                    (scenario, random) -> scenario.payments.retryOne(random)),
+            new Operation(
+                    "dead-letter payments",
+                    3,
+                    HAS_ROOM_FOR_PAYMENTS,
+                    (scenario, random) -> scenario.payments.deadLetterAll(random)),
+            new Operation(
+                    "leave a consumer group absent",
+                    2,
+                    HAS_ROOM_FOR_PAYMENTS,
+                    (scenario, random) -> scenario.payments.leaveAuditorsAbsent(random)),
+            new Operation(
+                    "finish the payments",
+                    8,
+                    scenario -> scenario.payments.hasUnfinishedMessages(),
+                    (scenario, random) -> scenario.payments.finishAll()),
+            new Operation(
+                    "fill the storage",
+                    6,
+                    MAY_FILL_STORAGE.and(scenario -> scenario.payments.exists()),
+                    (scenario, random) -> scenario.payments.fillStorage(random)),
+            new Operation(
+                    "delete the topic",
+                    4,
+                    HAS_MESSAGES.and(scenario -> !scenario.payments.exists()),
+                    AdminOperations::deleteTopic),
             new Operation("undelete the topic", 40, TOPIC_EXISTS.negate(), AdminOperations::undeleteTopic),
             new Operation(
                     "log in with a new key", 3, scenario -> true, (scenario, random) -> scenario.logInWithNewKey()),

@@ -2,10 +2,10 @@ package io.argosy.cli.combination;
 
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.BrokerInternals;
 import com.google.protobuf.Message;
 import io.argosy.admin.AdminClient;
 import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerInternals;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
@@ -228,7 +228,12 @@ final class Scenario implements AutoCloseable {
 
     /** Returns the number of messages that one broker group has deleted before the consumer group has read them. */
     long lossOf(String host, String consumerGroup) {
-        return BrokerInternals.stateOf(leader(host)).consumerGroups().group(consumerGroup).orElseThrow().queues().stream()
+        return BrokerInternals.stateOf(leader(host))
+                .consumerGroups()
+                .group(consumerGroup)
+                .orElseThrow()
+                .queues()
+                .stream()
                 .mapToLong(queue -> queue.deletedUnreadCount())
                 .sum();
     }
