@@ -258,15 +258,24 @@ final class Payments {
         request.getLongPollingTimeoutBuilder().setNanos(1_000_000);
         await().pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
             if (!missing.isEmpty()) {
-                grpc().receiveMessage(request.build()).forEachRemaining(response -> {
-                    if (response.hasMessage()) {
-                        handler.accept(response.getMessage());
-                        missing.remove(idOf(response.getMessage()));
-                    }
-                });
+                for (Message message : receiveOnce(request.build())) {
+                    handler.accept(message);
+                    missing.remove(idOf(message));
+                }
             }
             assertThat(missing).as("messages that %s has not got", group).isEmpty();
         });
+    }
+
+    /** Reads the whole response first, as real clients do. A follower holds back a connection's later responses until then. */
+    private List<Message> receiveOnce(ReceiveMessageRequest request) {
+        List<Message> messages = new ArrayList<>();
+        grpc().receiveMessage(request).forEachRemaining(response -> {
+            if (response.hasMessage()) {
+                messages.add(response.getMessage());
+            }
+        });
+        return messages;
     }
 
     private String idOf(Message message) {
