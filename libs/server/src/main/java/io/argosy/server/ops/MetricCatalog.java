@@ -272,8 +272,8 @@ public final class MetricCatalog {
                             + " consumer group and topic"),
             counter(
                     "argosy_group_deleted_unread_total",
-                    "Messages deleted before the consumer group read them, by retention, a lack of space"
-                            + " or a truncation. Investigate any increase",
+                    "Messages deleted before the consumer group read them, by retention or a lack of space."
+                            + " Investigate any increase",
                     "group",
                     "topic"),
             gauge(
