@@ -29,8 +29,10 @@ public interface ConsumerOffsetApi {
 
     /** A position in a queue. */
     enum Position {
-        /** The oldest retained message. */
+        /** The oldest message that a reader by offset can get. */
         BEGINNING,
+        /** Like {@link #BEGINNING}, but includes the unacknowledged messages between gaps. */
+        OLDEST_STORED,
         /** The offset that the next message will get, or the first offset of an open Kafka transaction. */
         END,
         /** Like {@link #END}, but includes the committed messages that an open Kafka transaction holds back. */

@@ -289,6 +289,17 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
+     * Like {@link #beginningOffset}, but includes the unacknowledged messages that remain where a full storage has deleted acknowledged
+     * ones. Only the consumer groups that still need those messages receive them.
+     *
+     * @throws ArgosyException.Refused if the broker is too old for this lookup
+     */
+    public long oldestStoredOffset(QueueRef queue) {
+        requireQueueInRoute(queue);
+        return ArgosyClient.await(offsets.oldestStoredOffset(queue));
+    }
+
+    /**
      * Like {@link #endOffset}, but includes the committed messages that an open Kafka transaction holds back. If thousands of batches
      * are held back, the result can include uncommitted ones.
      *

@@ -69,6 +69,7 @@ public final class TopicBrowser implements AutoCloseable {
     private final Map<QueueRef, Long> readableEnds = new HashMap<>();
 
     private final List<String> deletedOffsets = new ArrayList<>();
+    private final List<String> omittedOffsets = new ArrayList<>();
 
     private final String topic;
     private final List<QueueRef> partitionMap;
@@ -140,14 +141,33 @@ public final class TopicBrowser implements AutoCloseable {
     private void startReadingQueue(QueueRef queue, StartPosition start) {
         long from = client.request(asked -> start.offsetIn(consumer, queue));
         long end = client.request(asked -> consumer.endOffset(queue));
-        if (start.namesOffset() && from > firstOffset) {
-            deletedOffsets.add(describeOffsets(queue, firstOffset, from));
+        long firstStored = from > firstOffset && from < end ? firstStoredOffset(queue, from) : from;
+        if (start.namesOffset() && firstStored > firstOffset) {
+            deletedOffsets.add(describeOffsets(queue, firstOffset, firstStored));
+        }
+        if (firstStored < from) {
+            omittedOffsets.add(describeOffsets(queue, Math.max(firstOffset, firstStored), from));
         }
         if (from < end) {
             unfinishedQueues.put(queue, end);
         }
         readableEnds.put(queue, end);
         consumer.assign(queue, from);
+    }
+
+    /** Returns the start offset, or an earlier one if reading starts at the queue's beginning, and stored messages precede that. */
+    private long firstStoredOffset(QueueRef queue, long from) {
+        if (client.request(asked -> consumer.beginningOffset(queue)) != from) {
+            return from;
+        }
+        try {
+            return Math.min(from, client.request(asked -> consumer.oldestStoredOffset(queue)));
+        } catch (ArgosyException.Refused e) {
+            if (e.code() != Code.BAD_REQUEST_VALUE) {
+                throw e;
+            }
+            return from; // An older broker stores no message before the beginning.
+        }
     }
 
     /**
@@ -185,6 +205,11 @@ public final class TopicBrowser implements AutoCloseable {
     /** Describes the offsets of each queue that the start position asked for, but that were already deleted. */
     public List<String> deletedOffsets() {
         return List.copyOf(deletedOffsets);
+    }
+
+    /** Describes the offsets before the start position that still hold unacknowledged messages, which cannot be read by offset. */
+    public List<String> omittedOffsets() {
+        return List.copyOf(omittedOffsets);
     }
 
     private String describeOffsets(QueueRef queue, long from, long end) {

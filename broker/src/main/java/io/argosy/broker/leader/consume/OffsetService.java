@@ -197,6 +197,7 @@ record OffsetService(
         QueueMessageSource queues = shared.queueMessages();
         return switch (query.position()) {
             case BEGINNING -> queues.contiguousStart(topicId, queueId);
+            case OLDEST_STORED -> queues.minOffset(topicId, queueId);
             case END -> queues.stableOffset(topicId, queueId);
             case COMMITTED_END -> queues.committedEndOffset(topicId, queueId);
             case TIMESTAMP ->

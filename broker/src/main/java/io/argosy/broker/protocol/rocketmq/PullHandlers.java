@@ -27,6 +27,7 @@ import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.protocol.CommittedEndPolicy;
+import io.argosy.wire.protocol.OldestStoredPolicy;
 import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,18 +95,22 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
             // Treat an unknown policy as a timestamp query without a timestamp, which the broker API rejects after
             // checking permissions.
             case UNRECOGNIZED ->
-                new OffsetQuery(
-                        queue,
-                        request.getQueryOffsetPolicyValue() == CommittedEndPolicy.NUMBER
-                                ? Position.COMMITTED_END
-                                : Position.TIMESTAMP,
-                        OptionalLong.empty());
+                new OffsetQuery(queue, addedPosition(request.getQueryOffsetPolicyValue()), OptionalLong.empty());
         };
         Completion<Long> completion = sink.unaryCallback(offset -> QueryOffsetResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setOffset(offset)
                 .build());
         offsets.findOffset(context, query, completion);
+    }
+
+    /** An unknown policy becomes a timestamp query without a time, which is rejected. */
+    private static Position addedPosition(int policy) {
+        return switch (policy) {
+            case CommittedEndPolicy.NUMBER -> Position.COMMITTED_END;
+            case OldestStoredPolicy.NUMBER -> Position.OLDEST_STORED;
+            default -> Position.TIMESTAMP;
+        };
     }
 
     /** Clamps the seconds to avoid overflow, because a client can send any value. */

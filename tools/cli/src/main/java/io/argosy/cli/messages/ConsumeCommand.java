@@ -46,7 +46,8 @@ import picocli.CommandLine.Parameters;
                     + " messages arrived, if writing the output failed, or if the consumer group is paused. The"
                     + " command can detect a pause only if you pass the cluster secret.",
             "Also exits with code 5 if an export is incomplete: an open Kafka transaction holds back committed messages"
-                    + " from --until-end without --group, or the key and headers of a Kafka record are too large."
+                    + " from --until-end without --group, a full storage has left unacknowledged messages before the beginning"
+                    + " of a queue, or the key and headers of a Kafka record are too large."
         },
         footer = {
             "argosy consume orders --group billing --count 10",
@@ -313,6 +314,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         try (TopicBrowser browser = new TopicBrowser(client, topic, filter.tags(), filter.sql(), start, queue)) {
             for (String deleted : browser.deletedOffsets()) {
                 connection.printNote("argosy: " + deleted + " were deleted, so reading starts after them");
+            }
+            for (String omitted : browser.omittedOffsets()) {
+                incomplete |= untilEnd;
+                connection.printNote("argosy: " + omitted + " are omitted: a full storage has left only unacknowledged"
+                        + " messages there, which 'argosy message list' shows");
             }
             if (untilEnd && !browser.includeHeldBackMessages()) {
                 connection.printNote(

@@ -3,11 +3,15 @@ package io.argosy.cli.topics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerInternals;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code argosy topic truncate} in a cluster with two broker groups. */
@@ -53,6 +57,29 @@ final class TruncateTopicTest extends ClusterPerClass {
         runOk("consume resumed --from 1 --count 1").assertErrContains("offsets 1 to 2 of queue 0 were deleted");
         assertThat(runOk("consume resumed --from 3 --count 1").err()).doesNotContain("deleted");
         assertThat(runOk("consume resumed --count 1").err()).doesNotContain("deleted");
+    }
+
+    @Test
+    void exportThatOmitsUnacknowledgedMessagesBetweenGapsIsIncomplete() {
+        runOk("topic create gaps --queues 1 --broker-group g1");
+        send("gaps", 4);
+        Broker leader = cluster.replicas().broker(cluster.replicas().leader());
+        int topicId = BrokerInternals.stateOf(leader)
+                .topics()
+                .topic("gaps")
+                .orElseThrow()
+                .topicId();
+        var offsets = List.of(new DeleteBefore.StartOffset(topicId, 0, 3));
+        BrokerInternals.commit(leader, new DeleteBefore(1, offsets, DeleteBefore.Cause.ACKNOWLEDGED));
+
+        run("consume gaps --until-end")
+                .assertExitCode(5)
+                .assertOutContains("m3")
+                .assertErrContains("offsets 0 to 2 of queue 0 are omitted");
+        assertThat(runOk("consume gaps --from 1 --count 1").err())
+                .contains("offsets 1 to 2 of queue 0 are omitted")
+                .doesNotContain("were deleted");
+        runOk("consume gaps --from 3 --until-end");
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.protocol.CommittedEndPolicy;
+import io.argosy.wire.protocol.OldestStoredPolicy;
 import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.time.Instant;
@@ -96,6 +97,10 @@ public final class OffsetClient {
             request.setTimestamp(ProtoTimes.toProto(time));
         }
         return queryOffset(queue, request);
+    }
+
+    public CompletableFuture<Long> oldestStoredOffset(QueueRef queue) {
+        return queryOffset(queue, QueryOffsetRequest.newBuilder().setQueryOffsetPolicyValue(OldestStoredPolicy.NUMBER));
     }
 
     public CompletableFuture<Long> committedEndOffset(QueueRef queue) {
