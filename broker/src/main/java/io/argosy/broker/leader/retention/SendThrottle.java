@@ -111,8 +111,11 @@ public final class SendThrottle {
         throttledUntilNanos = nowNanos + aheadNanos + costNanos;
         long nanos = topicNanos.merge(topicId, Math.max(1, costNanos), Long::sum);
         busiestTopicNanos = Math.max(busiestTopicNanos, nanos);
-        if (aheadNanos > BURST_NANOS && nanos >= busiestTopicNanos / 2) {
-            excessListener.onRateExceeded(topicId, aheadNanos == BURST_NANOS + DELAY_NANOS_MAX);
+        boolean hasLongestDelay = aheadNanos == BURST_NANOS + DELAY_NANOS_MAX;
+        // A producer that waits for each response is slowed by the delay alone.
+        boolean outrunsDelay = hasLongestDelay || (aheadNanos > BURST_NANOS && delayedResponses.containsKey(topicId));
+        if (outrunsDelay && nanos >= busiestTopicNanos / 2) {
+            excessListener.onRateExceeded(topicId, hasLongestDelay);
         }
         return (long) ((aheadNanos - BURST_NANOS) * ((double) nanos / busiestTopicNanos));
     }

@@ -6,6 +6,7 @@ import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -90,6 +91,23 @@ class FloodTest extends HistoryFixture {
 
         assertThat(rejectionOf(flood).orElseThrow()).startsWith("topic flood");
         assertThat(offer(quiet, 0)).isTrue();
+    }
+
+    @Test
+    void producerThatWaitsForEachResponseIsOnlyDelayedWhileThatSlowsIt() {
+        stallTheNextDeletion();
+        while (rejectionOf(flood).isEmpty()) {
+            var responded = new AtomicBoolean();
+            store(flood, 1);
+            gate.respondWithThrottling(flood, MESSAGE_BYTES, () -> responded.set(true));
+            retention.check();
+            while (!responded.get()) {
+                leader.nowMillis.addAndGet(10);
+                timers.advance(Duration.ofMillis(10));
+            }
+        }
+
+        assertThat(retention.gate().logUsedRatio()).isGreaterThan(0.882);
     }
 
     @Test
