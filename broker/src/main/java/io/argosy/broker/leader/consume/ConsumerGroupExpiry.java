@@ -14,7 +14,6 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -61,7 +60,10 @@ public final class ConsumerGroupExpiry {
     private final InstantSource clock;
     private final LongSupplier nanoClock;
     private final Map<String, LastActivity> lastActivity = new HashMap<>();
-    private final Set<String> expiredGroups = ConcurrentHashMap.newKeySet();
+
+    /** The expired consumer groups, with their number of state changes at the expiry. */
+    private final Map<String, Long> expiredGroups = new ConcurrentHashMap<>();
+
     private final Map<String, Long> warnedSinceNanos = new HashMap<>();
     private volatile Map<String, Double> absenceRatios = Map.of();
     private long lastCheckNanos;
@@ -95,7 +97,9 @@ public final class ConsumerGroupExpiry {
 
     /** Returns whether the consumer group has been inactive for the configured expiry period. Thread-safe. */
     public boolean isExpired(String group) {
-        return expiredGroups.contains(group);
+        // A consumer that has returned is protected from its first progress on, instead of from the next check.
+        Long changes = expiredGroups.get(group);
+        return changes != null && changes == groups.progressChangeCount(group);
     }
 
     /**
@@ -129,7 +133,7 @@ public final class ConsumerGroupExpiry {
                 .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
         lastActivity.keySet().retainAll(names);
-        expiredGroups.retainAll(names);
+        expiredGroups.keySet().retainAll(names);
         Map<String, Double> ratios = new HashMap<>();
         for (String group : names) {
             long changes = groups.progressChangeCount(group);
@@ -144,7 +148,7 @@ public final class ConsumerGroupExpiry {
                 if (ratio > WARNING_RATIO && !isExpired(group) && awaitsOperator(group, ratio, now)) {
                     ratios.put(group, ratio);
                 } else if (ratio >= 1) {
-                    expire(group);
+                    expire(group, changes);
                 }
             }
         }
@@ -191,8 +195,8 @@ public final class ConsumerGroupExpiry {
                 || queuesOf(group).stream().anyMatch(queue -> queue.lag() > 0 || queue.deletedUnreadCount() > 0);
     }
 
-    private void expire(String group) {
-        if (expiredGroups.add(group)) {
+    private void expire(String group, long changes) {
+        if (expiredGroups.put(group, changes) == null) {
             log.info(
                     "a consumer group is inactive; only topics with --when-full refuse still protect its unread messages"
                             + " group={} days={}",

@@ -151,6 +151,17 @@ final class ConsumerGroupExpiryTest {
     }
 
     @Test
+    void returningConsumerGroupIsProtectedFromItsFirstProgress() {
+        storeUnreadMessage();
+        advanceTime(Duration.ofDays(8));
+        assertThat(expiry.isExpired("g")).isTrue();
+
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 1));
+
+        assertThat(expiry.isExpired("g")).isFalse();
+    }
+
+    @Test
     void consumerGroupOfARefuseTopicIsKeptWithoutAnyMessageOrWarning() {
         leader.commit(new CreateTopic(1, "ledger", 1, WEEK, FullLogPolicy.REFUSE, TopicType.NORMAL));
         leader.commit(ConsumerProgressWorkload.consumeUpTo("books", 2, 0, 0));
