@@ -290,7 +290,8 @@ public final class DeadLetterMover {
             }
             Optional<String> rejection = move.mode.isRedrive()
                     ? move.guard.problem(topic.get().name())
-                    : gate().rejectionReason(topic.get());
+                    : gate().deadLetterRejectionReason(
+                                    topic.get(), leases.topics().nameOf(move.queue.topicId()));
             if (rejection.isPresent()) {
                 finishOnLoop(move, rejection.get());
                 return;

@@ -146,9 +146,12 @@ public final class ExpiredMessageMover {
                             + " cannot be created: the broker group has reached its maximum number of queues"));
             // The copies pass the same gate as sends, because they fill the log as quickly.
             WriteGate gate = deadLetters.gate();
-            gate.rejectionReason().or(() -> gate.rejectionReason(dlq)).ifPresent(reason -> {
-                throw new IllegalStateException(reason);
-            });
+            gate.rejectionReason()
+                    .or(() ->
+                            gate.deadLetterRejectionReason(dlq, context.topics().nameOf(queue.topicId())))
+                    .ifPresent(reason -> {
+                        throw new IllegalStateException(reason);
+                    });
             List<Copy> copies = new ArrayList<>();
             List<LeasedMessage> originals = new ArrayList<>();
             int bytes = 0;

@@ -103,7 +103,8 @@ public record RemotingDeadLetterWriter(
 
     private void store(
             TopicView deadLetters, EditableMessage deadLetter, ClientHash sender, Completion<EmptyResult> completion) {
-        Optional<String> full = gate.rejectionReason(deadLetters);
+        Optional<String> full =
+                gate.deadLetterRejectionReason(deadLetters, deadLetter.property(DeadLetterProperties.ORIGIN_TOPIC, ""));
         if (full.isPresent()) {
             completion.reject(BrokerError.retryLater(full.get()));
             return;

@@ -25,6 +25,15 @@ public interface WriteGate {
         return rejectionReason().or(() -> rejectionReason(topic));
     }
 
+    /**
+     * Replaces {@link #rejectionReason(TopicView)} for a message that moves to a dead-letter queue.
+     *
+     * @param origin the name of the topic that the message was sent to
+     */
+    default Optional<String> deadLetterRejectionReason(TopicView deadLetters, String origin) {
+        return rejectionReason(deadLetters);
+    }
+
     /** Runs the response to a stored send: at once, or later on another thread if producers must slow down. */
     default void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
         response.run();

@@ -4,7 +4,7 @@ import io.argosy.broker.leader.history.MessageScanner;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.group.OffsetSet;
 import io.argosy.broker.state.queue.OutdatedRangeException;
-import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
@@ -50,7 +50,7 @@ final class MessageOrigins {
     }
 
     private final MessageScanner scanner;
-    private final TopicCatalog topics;
+    private final TopicTable topics;
     private final Map<Integer, Messages> messagesByOrigin = new HashMap<>();
 
     // By queue ID, the messages in [first, next) are examined.
@@ -150,6 +150,9 @@ final class MessageOrigins {
         // A client that sends a retry itself may not know its namespace.
         return topics.topic(Namespaces.join(Namespaces.prefixOf(topic.name()), name))
                 .or(() -> topics.topic(name))
+                .or(() -> topics.softDeletedTopics()
+                        .filter(deleted -> deleted.name().equals(name))
+                        .findFirst())
                 .map(TopicView::topicId)
                 .orElse(NOT_HOSTED);
     }

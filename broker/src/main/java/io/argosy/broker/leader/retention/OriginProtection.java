@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.history.MessageScanner;
 import io.argosy.broker.leader.retention.TopicBacklog.Charge;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
@@ -77,12 +78,16 @@ final class OriginProtection {
             boolean mayBeOnPeer = part.getKey() == MessageOrigins.NOT_HOSTED
                     && !state.directory().peerNames().isEmpty();
             isProtected |= mayBeOnPeer || origin.filter(this::hasProtection).isPresent();
-            // A client can name any origin in a retry, so a topic pays only for its own consumer groups.
-            TopicView payer = origin.filter(found -> state.consumerGroups().hasProgress(group, found.topicId()))
+            TopicView payer = origin.filter(found -> paysFor(found, topic, state.consumerGroups()))
                     .orElse(topic);
             charges.add(new Charge(payer, Math.round(part.getValue() * backlog.unreadBytes())));
         }
         return isProtected ? charges : List.of();
+    }
+
+    /** A client can name any origin in a retry, so a topic pays only for the consumer groups that read it. */
+    static boolean paysFor(TopicView origin, TopicView holder, ConsumerGroupTable groups) {
+        return groups.hasProgress(groupOf(holder.name()), origin.topicId());
     }
 
     /** Returns the consumer group that owns a dead-letter or retry topic. */

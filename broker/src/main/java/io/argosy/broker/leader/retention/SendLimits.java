@@ -19,6 +19,9 @@ import java.util.TreeMap;
  */
 public final class SendLimits {
 
+    /** No origin can be rejected for such messages, so they get only a small part of the limit. */
+    private static final double UNPAID_RATIO_MAX = 0.05;
+
     private final StorageLimits limits;
     private final Map<Integer, Long> reserves;
     private final SharedBudget budget;
@@ -99,7 +102,15 @@ public final class SendLimits {
 
     /** Returns whether the topic has a limit, because it or its dead letters or retries are protected. */
     boolean isLimited(TopicView topic) {
-        return TopicBacklog.hasUndeletableMessages(topic) || chargesByTopic.containsKey(topic.topicId());
+        return TopicBacklog.hasUndeletableMessages(topic)
+                || (chargesByTopic.containsKey(topic.topicId()) && !OriginProtection.appliesTo(topic));
+    }
+
+    /** Returns whether a dead-letter or retry topic has reached its limit of protected messages that no origin pays for. */
+    boolean hasTooManyUnpaidMessages(TopicView topic) {
+        return chargesByTopic.containsKey(topic.topicId())
+                && OriginProtection.appliesTo(topic)
+                && chargedBytes(topic) > UNPAID_RATIO_MAX * limits.limitBytes();
     }
 
     /** Returns the bytes of dead letters and retries that count against the topic's share. */

@@ -5,6 +5,7 @@ import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -54,6 +55,7 @@ public final class TopicSpaceGate implements WriteGate {
     private final Supplier<StorageLimits> limits;
     private final TopicTable topics;
     private final QueueIndex queues;
+    private final ConsumerGroupTable groups;
     private final TopicBacklogs backlogs;
     private final LogSpaceGate logSpace;
     private final SendThrottle throttle;
@@ -89,6 +91,7 @@ public final class TopicSpaceGate implements WriteGate {
         this.sendLimits = new SendLimits(limits.get(), List.of(), List.of());
         this.topics = state.topics();
         this.queues = state.queues();
+        this.groups = state.consumerGroups();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
         this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, logSpace.floods()::onRateExceeded, timers);
@@ -112,6 +115,24 @@ public final class TopicSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
+        if (sendLimits.hasTooManyUnpaidMessages(topic)) {
+            return Optional.of(
+                    "topic " + topic.name() + " holds too many messages of topics that its consumer group does not read"
+                            + " in this broker group. Send the message to the broker group that hosts its original topic");
+        }
+        return ownRejectionReason(topic);
+    }
+
+    /** A dead letter that counts against its origin is accepted, because the origin's sends are rejected instead. */
+    @Override
+    public Optional<String> deadLetterRejectionReason(TopicView deadLetters, String origin) {
+        Optional<TopicView> payer = topics.topic(origin);
+        return payer.isPresent() && OriginProtection.paysFor(payer.get(), deadLetters, groups)
+                ? ownRejectionReason(deadLetters)
+                : rejectionReason(deadLetters);
+    }
+
+    private Optional<String> ownRejectionReason(TopicView topic) {
         Optional<WriteBlockedTopic> full = writeBlockOf(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);
     }

@@ -78,6 +78,10 @@ abstract class GatedHistoryFixture extends HistoryFixture {
         return gate.orElseThrow().rejectionReason().or(() -> gate.orElseThrow().rejectionReason(topic(topicId)));
     }
 
+    Optional<String> deadLetterRejection(int deadLetters, String origin) {
+        return gate.orElseThrow().deadLetterRejectionReason(topic(deadLetters), origin);
+    }
+
     /** Sends single messages to queue 0 until one is rejected, and returns how many were accepted. */
     int offer(int topicId, int messagesMax) {
         int sent = 0;

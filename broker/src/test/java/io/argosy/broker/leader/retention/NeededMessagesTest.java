@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
@@ -140,15 +141,48 @@ class NeededMessagesTest extends GatedHistoryFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void deadLettersOfATopicThatAnotherBrokerGroupMayHostAreProtected(boolean hasPeer) {
-        var own = new Listing(new UUID(1, 1), "g1", 1, false, 0, List.of());
-        var peer = new Listing(new UUID(2, 2), "g2", 2, false, 0, List.of());
-        BrokerGroupDirectory directory = BrokerGroupDirectory.EMPTY.with(own);
-        leader.commit(new MergeDirectory(now(), own.uuid(), hasPeer ? directory.with(peer) : directory));
+        listBrokerGroups(hasPeer);
         int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
 
         storeCopy(holder, "elsewhere");
 
         assertThat(backlog(holder).undeletableBytes() > 0).isEqualTo(hasPeer);
+    }
+
+    @Test
+    void deadLettersOfAnotherBrokerGroupBlockNeitherLocalDeadLettersNorLocalTopics() {
+        listBrokerGroups(true);
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        change("payers", ledger, new ProgressChange.Opened(0));
+
+        for (int i = 0; i < 400 && rejection(holder).isEmpty(); i++) {
+            storeCopy(holder, "elsewhere");
+        }
+
+        assertThat(messages(holder)).hasSizeBetween(25, 35);
+        assertThat(deadLetterRejection(holder, "elsewhere").orElseThrow()).contains("broker group that hosts");
+        assertThat(deadLetterRejection(holder, "ledger")).isEmpty();
+        assertThat(offer(ledger, 250)).isEqualTo(250);
+    }
+
+    @Test
+    void deadLettersOfADeletedTopicAreNotTakenForThoseOfAnotherBrokerGroup() {
+        listBrokerGroups(true);
+        createTopic("clicks", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        storeCopy(holder, "clicks");
+
+        leader.commit(new DeleteTopic(now(), "clicks", now() + 1000));
+
+        assertThat(backlog(holder).undeletableBytes()).isZero();
+    }
+
+    private void listBrokerGroups(boolean hasPeer) {
+        var own = new Listing(new UUID(1, 1), "g1", 1, false, 0, List.of());
+        var peer = new Listing(new UUID(2, 2), "g2", 2, false, 0, List.of());
+        BrokerGroupDirectory directory = BrokerGroupDirectory.EMPTY.with(own);
+        leader.commit(new MergeDirectory(now(), own.uuid(), hasPeer ? directory.with(peer) : directory));
     }
 
     @Test
