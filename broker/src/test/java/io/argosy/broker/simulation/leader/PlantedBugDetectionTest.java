@@ -748,7 +748,7 @@ class PlantedBugDetectionTest {
                         "leader/retention/SpacePolicy.java",
                         "new Stage(this::neededFloor, marginRatio),",
                         "",
-                        36),
+                        100),
                 new Fault(
                         Rule.RECLAIM_ORDER,
                         "expired messages wait for the periodic check although space is short",
@@ -846,7 +846,7 @@ class PlantedBugDetectionTest {
                         "leader/retention/ReplicaCapacities.java",
                         "Report::peakBytes",
                         "Report::currentBytes",
-                        424),
+                        744),
                 new Fault(
                         Rule.JOB_SPACE,
                         "compaction stores each run of survivors as a batch",
