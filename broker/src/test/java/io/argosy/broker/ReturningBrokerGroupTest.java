@@ -113,7 +113,7 @@ final class ReturningBrokerGroupTest {
             single.apply(new CreateTopic(1, "orders", 1, RETENTION));
             single.apply(ConsumerProgressWorkload.consumeUpTo("idle", 1, 0, 0));
             single.apply(new CreateTopic(1, "deleted", 1, RETENTION));
-            single.apply(new DeleteTopic(1, "deleted", System.currentTimeMillis() - 1));
+            single.apply(new DeleteTopic(1, "deleted", 2));
             long term = single.raft().status().term();
             leader.leadership().onRoleChanged(new RoleChange(RaftRole.LEADER, term, Optional.of(new ReplicaId(1))));
             assertThat(leader.leadership().view().isLeader()).isTrue();
@@ -156,7 +156,9 @@ final class ReturningBrokerGroupTest {
     private static void storeOneMessage(Broker broker, String topic) {
         int topicId = viewOf(broker, topic).topicId();
         var batch = TestRecordBatch.of("value").build();
-        commit(broker, new PublishRecords(System.currentTimeMillis(), topicId, 0, 0, 0, batch));
+        commit(
+                broker,
+                new PublishRecords(broker.leader().state().machine().entryTimeMillis(), topicId, 0, 0, 0, batch));
     }
 
     private static void awaitExpiry(Broker broker, String topic) {
