@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Knows which deleted offsets of a queue a reader may skip without an error (docs/adr/0113). These are the offsets from the queue's
  * <i>skip floor</i> to the end of its last cut for space. Each of them was cut and counted as a loss, and no other deletion has followed.
- * Below feature level 23, the skip floor is 0. No reader by offset passes the gaps of acknowledged messages (docs/adr/0112). The applier thread writes; any thread may read, without blocking.
+ * Below feature level 23, the skip floor is 0. For these readers, the deletion of acknowledged messages between unread ones is a cut too (docs/adr/0112). The applier thread writes; any thread may read, without blocking.
  */
 public final class CutOffsets {
 
@@ -43,36 +43,36 @@ public final class CutOffsets {
     }
 
     boolean isCountedCutFrom(int topicId, int queueId, long offset) {
-        return wasCutFrom(topicId, queueId, offset)
-                && offset >= skipFloors.get(topicId, queueId)
-                && offset >= contiguousStart(topicId, queueId);
+        return wasCutFrom(topicId, queueId, offset) && offset >= skipFloors.get(topicId, queueId);
     }
 
     long contiguousStart(int topicId, int queueId) {
         return contiguousStarts.get(topicId, queueId);
     }
 
-    /** Records that gaps will replace acknowledged messages below the offset. */
-    void onAcknowledgedDeletion(int topicId, int queueId, long end) {
-        contiguousStarts.raise(topicId, queueId, end);
-    }
-
-    /** Records that the offsets from the queue's minimum offset up to {@code end} are being deleted. */
-    void onDeletion(int topicId, int queueId, long minOffset, long end, DeleteBefore.Cause cause) {
-        if (end <= minOffset) {
+    /** Records that the offsets from the queue's {@linkplain QueueOffsetRanges#contiguousStart contiguous start} up to {@code end} are being deleted. */
+    void onDeletion(int topicId, int queueId, long start, long end, DeleteBefore.Cause cause) {
+        if (end <= start) {
             return;
         }
         if (storesSkipFloors.getAsBoolean()) {
             raiseSkipFloor(topicId, queueId, end, cause);
         }
-        if (cause == DeleteBefore.Cause.SPACE) {
+        if (isCut(cause)) {
             cutEnds.raise(topicId, queueId, end);
         }
+        if (cause == DeleteBefore.Cause.ACKNOWLEDGED) {
+            contiguousStarts.raise(topicId, queueId, end);
+        }
+    }
+
+    private static boolean isCut(DeleteBefore.Cause cause) {
+        return cause == DeleteBefore.Cause.SPACE || cause == DeleteBefore.Cause.ACKNOWLEDGED;
     }
 
     private void raiseSkipFloor(int topicId, int queueId, long end, DeleteBefore.Cause cause) {
         long lastCutEnd = cutEnds.get(topicId, queueId);
-        if (cause != DeleteBefore.Cause.SPACE) {
+        if (!isCut(cause)) {
             // Unlike the new start offset, this value needs no write when the next messages expire.
             skipFloors.raise(topicId, queueId, lastCutEnd);
             return;
@@ -97,14 +97,14 @@ public final class CutOffsets {
 
     /** A reader that sees the end of a cut must also see its skip floor. */
     void publishChanges() {
-        contiguousStarts.publishChanges();
         skipFloors.publishChanges();
         cutEnds.publishChanges();
+        contiguousStarts.publishChanges();
     }
 
     void reload(StateStore store) {
-        contiguousStarts.reload(store);
         skipFloors.reload(store);
         cutEnds.reload(store);
+        contiguousStarts.reload(store);
     }
 }

@@ -731,14 +731,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private void deleteBefore(int topicId, int queueId, long offset, DeleteBefore.Cause cause) {
         if (cause != DeleteBefore.Cause.ACKNOWLEDGED) {
             startOffsets.raise(topicId, queueId, offset);
-            cutOffsets.onDeletion(topicId, queueId, minOffset(topicId, queueId), offset, cause);
         } else if (topics.topic(topicId)
                 .flatMap(TopicView::redriveConsumerGroup)
-                .isEmpty()) {
+                .isPresent()) {
             // Tools read dead letters by offset, and must find all that wait. The gaps of that queue hold only redriven
             // ones.
-            cutOffsets.onAcknowledgedDeletion(topicId, queueId, offset);
+            return;
         }
+        cutOffsets.onDeletion(topicId, queueId, contiguousStart(topicId, queueId), offset, cause);
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {

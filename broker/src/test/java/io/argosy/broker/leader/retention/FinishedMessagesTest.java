@@ -150,6 +150,9 @@ class FinishedMessagesTest extends GatedHistoryFixture {
         assertThat(lostCount("absent"))
                 .isGreaterThanOrEqualTo(501 - offsets(jobs).size());
         assertThat(leader.groupTable.lastLossMillis("absent", jobs)).isPositive();
+        assertThat(leader.queues.isCountedCutFrom(jobs, 0, 0))
+                .as("it continues after the gaps, as after a cut")
+                .isTrue();
     }
 
     @Test
