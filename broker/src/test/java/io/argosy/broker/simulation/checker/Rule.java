@@ -125,8 +125,7 @@ public enum Rule {
             "guides/retries-and-dlq.md#backoff-when-all-messages-fail",
             "A consumer group that backs off receives one message every 10 seconds, and its failures do not count as attempts."),
     UNDELETED(
-            "operate/backup-restore.md#restore-a-deleted-topic-or-consumer-group",
-            "A restored topic has all its messages."),
+            "operate/undelete.md#restore-a-deleted-topic-or-consumer-group", "A restored topic has all its messages."),
     SHORTENED(
             "concepts/retention.md#shorten-the-retention-period",
             "A shorter retention period deletes nothing for an hour."),
