@@ -8,9 +8,11 @@ import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -27,6 +29,8 @@ public final class SendLimits {
     private final SharedBudget budget;
     private final long totalBytes;
     private final long totalBytesMax;
+    private final long unpaidBytes;
+    private final Set<Integer> protectedHolderIds = new HashSet<>();
     private final Map<Integer, Long> bytesByTopic = new HashMap<>();
     private final Map<String, Long> bytesByNamespace = new HashMap<>();
 
@@ -41,6 +45,7 @@ public final class SendLimits {
         this.limits = limits;
         this.reserves = limits.effectiveReserves(reserved);
         Map<Integer, String> namespaces = new HashMap<>();
+        long unpaid = 0;
         for (TopicBacklog backlog : backlogs) {
             List<Charge> charges = backlog.charges().isEmpty()
                     ? List.of(new Charge(backlog.topic(), backlog.undeletableBytes()))
@@ -52,11 +57,14 @@ public final class SendLimits {
                 bytesByNamespace.merge(namespace, charge.bytes(), Long::sum);
             }
             for (Charge charge : backlog.charges()) {
+                protectedHolderIds.add(backlog.topic().topicId());
+                unpaid += OriginProtection.appliesTo(charge.payer()) ? charge.bytes() : 0;
                 chargesByTopic
                         .computeIfAbsent(charge.payer().topicId(), id -> new TreeMap<>())
                         .merge(backlog.topic().name(), charge.bytes(), Long::sum);
             }
         }
+        this.unpaidBytes = unpaid;
         List<SharedBudget.Usage> uses = new ArrayList<>();
         namespaces.forEach((topicId, namespace) -> uses.add(new SharedBudget.Usage(
                 topicId, namespace, Math.max(0, bytesByTopic.getOrDefault(topicId, 0L) - reserveOf(topicId)))));
@@ -106,11 +114,19 @@ public final class SendLimits {
                 || (chargesByTopic.containsKey(topic.topicId()) && !OriginProtection.appliesTo(topic));
     }
 
-    /** Returns whether a dead-letter or retry topic has reached its limit of protected messages that no origin pays for. */
-    boolean hasTooManyUnpaidMessages(TopicView topic) {
-        return chargesByTopic.containsKey(topic.topicId())
-                && OriginProtection.appliesTo(topic)
-                && chargedBytes(topic) > UNPAID_RATIO_MAX * limits.limitBytes();
+    /** Returns whether the topic holds dead letters or retries that keep the protection of an origin. */
+    boolean holdsProtectedCopies(TopicView topic) {
+        return protectedHolderIds.contains(topic.topicId());
+    }
+
+    /** Returns whether the protected messages that no origin pays for have reached their common limit. */
+    boolean hasTooManyUnpaidMessages() {
+        return unpaidBytes > UNPAID_RATIO_MAX * limits.limitBytes();
+    }
+
+    /** Returns whether more undeletable messages would leave no space for the other topics. */
+    boolean isBudgetExhausted() {
+        return totalBytes >= totalBytesMax;
     }
 
     /** Returns the bytes of dead letters and retries that count against the topic's share. */

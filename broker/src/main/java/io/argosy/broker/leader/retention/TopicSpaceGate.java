@@ -115,24 +115,35 @@ public final class TopicSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
-        if (sendLimits.hasTooManyUnpaidMessages(topic)) {
-            return Optional.of(
-                    "topic " + topic.name() + " holds too many messages of topics that its consumer group does not read"
-                            + " in this broker group. Send the message to the broker group that hosts its original topic");
-        }
-        return ownRejectionReason(topic);
+        boolean holdsUnpaid = sendLimits.holdsProtectedCopies(topic) && sendLimits.chargedBytes(topic) > 0;
+        return copyRejectionReason(topic, sendLimits.holdsProtectedCopies(topic), holdsUnpaid);
     }
 
-    /** A dead letter that counts against its origin is accepted, because the origin's sends are rejected instead. */
+    /**
+     * A dead letter that counts against its origin is accepted, because the origin's sends are rejected instead. Only the copies of several
+     * consumer groups can exhaust the budget, and the message then waits in its origin.
+     */
     @Override
-    public Optional<String> deadLetterRejectionReason(TopicView deadLetters, String origin) {
-        Optional<TopicView> payer = topics.topic(origin);
-        return payer.isPresent() && OriginProtection.paysFor(payer.get(), deadLetters, groups)
-                ? ownRejectionReason(deadLetters)
-                : rejectionReason(deadLetters);
+    public Optional<String> deadLetterRejectionReason(TopicView deadLetters, String originName) {
+        Optional<TopicView> origin = topics.topic(originName);
+        boolean isPaid = origin.isPresent() && OriginProtection.paysFor(origin.get(), deadLetters, groups);
+        boolean mayBeProtected = origin.isEmpty()
+                || TopicBacklog.hasUndeletableMessages(origin.get())
+                || sendLimits.holdsProtectedCopies(deadLetters);
+        return copyRejectionReason(deadLetters, mayBeProtected, mayBeProtected && !isPaid);
     }
 
-    private Optional<String> ownRejectionReason(TopicView topic) {
+    private Optional<String> copyRejectionReason(TopicView topic, boolean isProtected, boolean isUnpaid) {
+        if (isProtected && sendLimits.isBudgetExhausted()) {
+            return Optional.of(
+                    "topic " + topic.name() + " rejects new messages, because undeletable messages fill the storage;"
+                            + " redrive or delete dead letters, or ask an operator to raise raft.maxBytes");
+        }
+        if (isUnpaid && sendLimits.hasTooManyUnpaidMessages()) {
+            return Optional.of(
+                    "topic " + topic.name() + " accepts no more messages of topics that its consumer group does not"
+                            + " read in this broker group; send the message to the broker group that hosts its original topic");
+        }
         Optional<WriteBlockedTopic> full = writeBlockOf(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);
     }

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.remoting;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v1.ClassicPart;
@@ -226,6 +227,16 @@ record ConsumerSendBackHandler(
     }
 
     /**
+     * The Java producer retries a busy response without the message's retry count, so the copy would be stored as a retry, out of order.
+     * After another code, the consumer keeps the message and sends a complete copy later.
+     */
+    private static int deadLetterResponseCode(BrokerError error) {
+        return error.code() == ErrorCode.TOO_MANY_REQUESTS
+                ? RemotingResponseCode.INVALID_REQUEST
+                : RemotingApiCall.responseCode(error);
+    }
+
+    /**
      * Stores a copy of the message in the consumer group's dead-letter queue.
      *
      * @param topic the topic that the server read the message from, or that the client sent it to
@@ -244,7 +255,7 @@ record ConsumerSendBackHandler(
         CopyRequest copy = new CopyRequest(
                 group, source, part.getOriginOffset(), origin, bytes, attempts, reason, dedupSenderIds.getAsLong());
         Consumer<BrokerError> onError =
-                error -> request.respond(RemotingApiCall.responseCode(error), error.text(), fields, ByteString.EMPTY);
+                error -> request.respond(deadLetterResponseCode(error), error.text(), fields, ByteString.EMPTY);
         new RemotingApiCall(request, group, TIMEOUT, onError)
                 .invoke(
                         BrokerApi::copyToDlq,

@@ -156,14 +156,44 @@ class NeededMessagesTest extends GatedHistoryFixture {
         int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
         change("payers", ledger, new ProgressChange.Opened(0));
 
-        for (int i = 0; i < 400 && rejection(holder).isEmpty(); i++) {
+        for (int i = 0;
+                i < 400
+                        && rejection(holder)
+                                .or(() -> deadLetterRejection(holder, "elsewhere"))
+                                .isEmpty();
+                i++) {
             storeCopy(holder, "elsewhere");
         }
 
         assertThat(messages(holder)).hasSizeBetween(25, 35);
         assertThat(deadLetterRejection(holder, "elsewhere").orElseThrow()).contains("broker group that hosts");
+        assertThat(deadLetterRejection(createTopic("%DLQ%others", DELETE_OLDEST), "elsewhere"))
+                .isPresent();
         assertThat(deadLetterRejection(holder, "ledger")).isEmpty();
         assertThat(offer(ledger, 250)).isEqualTo(250);
+    }
+
+    @Test
+    void deadLettersOfSeveralConsumerGroupsLeaveSpaceForTheOtherTopics() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        change("payers", ledger, new ProgressChange.Opened(0));
+        change("absent", ledger, new ProgressChange.Opened(0));
+        assertThat(offer(ledger, 280)).isEqualTo(280);
+
+        for (int i = 0;
+                i < 280
+                        && rejection(holder)
+                                .or(() -> deadLetterRejection(holder, "ledger"))
+                                .isEmpty();
+                i++) {
+            storeCopy(holder, "ledger");
+            acknowledge("payers", ledger, i, 1);
+        }
+
+        assertThat(messages(holder)).hasSizeBetween(100, 130);
+        assertThat(offer(createTopic("clicks", DELETE_OLDEST), 100)).isEqualTo(100);
+        assertThat(messages(ledger)).hasSize(280);
     }
 
     @Test
