@@ -85,21 +85,23 @@ EOF
 
 quick_workloads() {
   cat <<'EOF'
-  send              batched sends
-  send-small        batched sends of 100 B
-  kafka-send        batched sends of Kafka's producer
-  remoting-send     single sends of the RocketMQ remoting client
-  grpc-send         single sends of the RocketMQ gRPC client, connected to the leader
-  queues            50,000 queues, each message to the next queue
-  queues-any        50,000 queues, of which the producer chooses
-  consume           send, consume and acknowledge
-  consume-remoting  the same with the RocketMQ remoting client
-  consume-grpc      the same with the RocketMQ gRPC client
-  read              reading a backlog with the pull consumer
-  kafka-read        reading a backlog with Kafka's ConsumerPerformance
-  fixed-rate        2,000 sends per second, with their latency
-  mixed             the same while a backlog is read; sent and read messages both count
-  end-to-end        200 sends per second, with the latency from send to listener
+  send                batched sends
+  send-small          batched sends of 100 B
+  kafka-send          batched sends of Kafka's producer
+  remoting-send       single sends of the RocketMQ remoting client
+  grpc-send           single sends of the RocketMQ gRPC client, connected to the leader
+  queues              50,000 queues, each message to the next queue
+  queues-any          50,000 queues, of which the producer chooses
+  consume             send, consume and acknowledge
+  consume-remoting    the same with the RocketMQ remoting client
+  consume-grpc        the same with the RocketMQ gRPC client
+  read                reading a backlog with the pull consumer
+  kafka-read          reading a backlog with Kafka's ConsumerPerformance, from batches of 256 KiB
+  kafka-read-default  the same from batches of Kafka's default size, 16 KiB
+  kafka-read-groups   kafka-read with three consumer groups at once
+  fixed-rate          2,000 sends per second, with their latency
+  mixed               the same while a backlog is read; sent and read messages both count
+  end-to-end          200 sends per second, with the latency from send to listener
 EOF
 }
 

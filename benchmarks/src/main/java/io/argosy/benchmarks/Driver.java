@@ -47,7 +47,10 @@ public interface Driver extends Closeable {
         /** Sends the messages at maximum speed. The rate excludes the first {@code leadInMessages} of them. */
         double produce(String topic, int bodyBytes, long messages, long leadInMessages) throws Exception;
 
-        /** Reads the topic from its start in a new consumer group. The rate excludes the time to join that group. */
+        /**
+         * Reads the topic from its start in a new consumer group, or in as many at once as the option
+         * {@code consumerGroups} says. The rate counts the messages of all groups, and excludes the time to join.
+         */
         double consume(String topic, long messages) throws Exception;
     }
 

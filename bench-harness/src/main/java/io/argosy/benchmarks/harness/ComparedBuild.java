@@ -6,11 +6,19 @@ import java.util.Map;
 /** The cluster and the client of one build in a {@link QuickComparison}. */
 interface ComparedBuild {
 
-    /** CPU time. The JIT compilers' threads count only as {@code compilers}. */
-    record CpuSeconds(double servers, double client, double compilers) {
+    /**
+     * CPU time. The JIT compilers' threads count only as {@code compilers}.
+     *
+     * @param leaderApplier the part of {@code servers} that the leader's thread {@code raft-applier} used
+     */
+    record CpuSeconds(double servers, double leaderApplier, double client, double compilers) {
 
         CpuSeconds minus(CpuSeconds earlier) {
-            return new CpuSeconds(servers - earlier.servers, client - earlier.client, compilers - earlier.compilers);
+            return new CpuSeconds(
+                    servers - earlier.servers,
+                    leaderApplier - earlier.leaderApplier,
+                    client - earlier.client,
+                    compilers - earlier.compilers);
         }
 
         double withoutCompilers() {

@@ -69,8 +69,13 @@ final class ComparisonClients {
         return Workload.of(KAFKA, Map.of("tools", "true", "lingerMillis", "20", "batchBytes", "262144"), topic, 64);
     }
 
+    /** Names Kafka's defaults, because the driver's producer, which writes backlogs, has larger batches by default. */
     static Workload kafkaToolsWithDefaults(String topic) {
-        return Workload.of(KAFKA, Map.of("tools", "true"), topic, 64);
+        return Workload.of(KAFKA, Map.of("tools", "true", "lingerMillis", "5", "batchBytes", "16384"), topic, 64);
+    }
+
+    static Workload kafkaToolsWithThreeGroups(String topic) {
+        return kafkaTools(topic).withOption("consumerGroups", "3");
     }
 
     /** Sends, consumes and acknowledges at maximum speed, with a system's own client or {@link #GRPC}. */

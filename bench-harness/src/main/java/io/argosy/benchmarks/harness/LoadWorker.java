@@ -80,7 +80,7 @@ final class LoadWorker {
                         });
             case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
             case FILL -> fillBacklog(workload, request.messages());
-            case DRAIN -> workload.usesTools() ? drainWithTool() : drainBacklog();
+            case DRAIN -> workload.usesTools() ? drainWithTool(workload) : drainBacklog();
             case DELETE_TOPIC -> deleteTopic(workload);
         };
     }
@@ -151,11 +151,12 @@ final class LoadWorker {
         return window.endWithRate(messages, rate);
     }
 
-    private Map<String, Double> drainWithTool() throws Exception {
+    private Map<String, Double> drainWithTool(Workload workload) throws Exception {
         Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
+        Driver.Tools tools = driver(workload).tools().orElseThrow();
         MeasurementWindow window = new MeasurementWindow();
-        double rate = stored.driver.tools().orElseThrow().consume(stored.topic, stored.messages);
-        return window.endWithRate(stored.messages, rate);
+        double rate = tools.consume(stored.topic, stored.messages);
+        return window.endWithRate(stored.messages * workload.consumerGroups(), rate);
     }
 
     private Map<String, Double> fillBacklog(Workload workload, long messages) throws Exception {

@@ -18,6 +18,7 @@ final class LocalBuild implements ComparedBuild {
 
     private static final Path SCRIPTS = Path.of("benchmarks/systems").toAbsolutePath();
     private static final List<String> COMPILER_THREADS = List.of("C1 Compiler", "C2 Compiler", "Sweeper");
+    private static final List<String> APPLIER_THREADS = List.of("raft-applier");
     private static final int FIRST_METRICS_PORT_OFFSET = 13;
 
     private final ProcStatReader proc = ProcStatReader.ofThisMachine();
@@ -52,6 +53,7 @@ final class LocalBuild implements ComparedBuild {
     @Override
     public CpuSeconds cpuSeconds() throws IOException {
         double serverSeconds = 0;
+        double applierSeconds = 0;
         double clientSeconds = 0;
         double compilerSeconds = 0;
         for (Map.Entry<String, Long> process : pids().entrySet()) {
@@ -64,9 +66,11 @@ final class LocalBuild implements ComparedBuild {
                 clientSeconds += total - compilers;
             } else {
                 serverSeconds += total - compilers;
+                // The leader's applier is the busiest, and a comparison fails if the leader changes.
+                applierSeconds = Math.max(applierSeconds, proc.threadCpuSeconds(process.getValue(), APPLIER_THREADS));
             }
         }
-        return new CpuSeconds(serverSeconds, clientSeconds, compilerSeconds);
+        return new CpuSeconds(serverSeconds, applierSeconds, clientSeconds, compilerSeconds);
     }
 
     @Override

@@ -38,6 +38,7 @@ record QuickComparisonReport(List<Round> rounds, double externalCpuShare) {
                 "ratio (95% interval)"));
         text.append(row("CPU us/message", QuickComparisonReport::cpuMicrosPerMessage))
                 .append(row("  servers", turn -> 1e6 * turn.cpu().servers() / turn.messages()))
+                .append(row("    leader's applier", turn -> 1e6 * turn.cpu().leaderApplier() / turn.messages()))
                 .append(row("  client", turn -> 1e6 * turn.cpu().client() / turn.messages()))
                 .append(row("messages/s", Turn::rate))
                 .append(row("backlog reads/s", turn -> turn.metric(ComparisonMetricNames.DRAIN_RATE)))

@@ -20,6 +20,8 @@ enum QuickWorkload {
     CONSUME_GRPC,
     READ,
     KAFKA_READ,
+    KAFKA_READ_DEFAULT,
+    KAFKA_READ_GROUPS,
     FIXED_RATE,
     END_TO_END,
     MIXED;
@@ -40,7 +42,7 @@ enum QuickWorkload {
     /** Returns one turn: this many messages at full speed, this time at a fixed rate, or one read of the backlog. */
     LoadWorkerRequest turn(long messages, double seconds) {
         return switch (this) {
-            case READ, KAFKA_READ -> LoadWorkerRequest.drainBacklog(client());
+            case READ, KAFKA_READ, KAFKA_READ_DEFAULT, KAFKA_READ_GROUPS -> LoadWorkerRequest.drainBacklog(client());
             case FIXED_RATE, END_TO_END -> LoadWorkerRequest.produce(client(), FIXED_RATE_LEAD_IN_SECONDS, seconds);
             case MIXED -> LoadWorkerRequest.produceDuringDrain(client(), 0, 2 * seconds);
             default -> LoadWorkerRequest.fillBacklog(client(), messages);
@@ -48,7 +50,10 @@ enum QuickWorkload {
     }
 
     boolean readsBacklog() {
-        return this == READ || this == KAFKA_READ || this == MIXED;
+        return switch (this) {
+            case READ, KAFKA_READ, KAFKA_READ_DEFAULT, KAFKA_READ_GROUPS, MIXED -> true;
+            default -> false;
+        };
     }
 
     private Workload client() {
@@ -56,6 +61,8 @@ enum QuickWorkload {
             case SEND -> ComparisonClients.batched(ARGOSY, "batched", 64);
             case SEND_SMALL -> SEND.client().withBodyBytes(100);
             case KAFKA_SEND, KAFKA_READ -> ComparisonClients.kafkaTools("kafka");
+            case KAFKA_READ_DEFAULT -> ComparisonClients.kafkaToolsWithDefaults("kafka");
+            case KAFKA_READ_GROUPS -> ComparisonClients.kafkaToolsWithThreeGroups("kafka");
             case REMOTING_SEND -> ComparisonClients.singleRemotingSends();
             case GRPC_SEND ->
                 Workload.of(ComparisonClients.GRPC, Map.of("connect", "leader"), "single", 8)

@@ -79,6 +79,11 @@ record Workload(
         return options.containsKey("tools");
     }
 
+    /** Returns how many consumer groups of {@link Driver.Tools} read a backlog at once. */
+    int consumerGroups() {
+        return Integer.parseInt(options.getOrDefault("consumerGroups", "1"));
+    }
+
     LoadGenerator.LoadProfile profile() {
         SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
         return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, hasConsumer(), 0);

@@ -95,6 +95,15 @@ class QuickComparisonTest {
     }
 
     @Test
+    void applierIsShownAsAPartOfTheServers() throws Exception {
+        current.applierShare = 0.1;
+
+        assertThat(compare())
+                .containsPattern("leader's applier +8.00 .* 2.00 .* 0.250 ")
+                .contains(ALIKE);
+    }
+
+    @Test
     void failedSendsGiveNoVerdict() {
         current.failuresPerTurn = 1;
 
@@ -126,6 +135,7 @@ class QuickComparisonTest {
 
     private final class FakeBuild implements ComparedBuild {
         private double microsPerMessage = 20;
+        private double applierShare = 0.4;
         private double compilerCores;
         private double idleCores;
         private double failuresPerTurn;
@@ -152,7 +162,10 @@ class QuickComparisonTest {
         public CpuSeconds cpuSeconds() {
             double idleSeconds = nowNanos / 1e9 - busySeconds;
             return new CpuSeconds(
-                    0.8 * busySeconds + idleCores * idleSeconds, 0.2 * busySeconds, compilerCores * busySeconds);
+                    0.8 * busySeconds + idleCores * idleSeconds,
+                    applierShare * busySeconds,
+                    0.2 * busySeconds,
+                    compilerCores * busySeconds);
         }
 
         @Override

@@ -7,17 +7,23 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.apache.kafka.tools.ConsumerPerformance;
 import org.apache.kafka.tools.ProducerPerformance;
 
 /** Runs Kafka's performance tools in this JVM, so that they stay JIT-compiled between runs. Not thread-safe. */
 record KafkaTools(Driver.Setup setup) implements Driver.Tools {
     private static final int PAYLOADS = 1024;
+    private static final String TIME_FORMAT = "yyyy-MM-dd'T'HH:mm:ss.SSSXXX";
 
     private interface Tool {
         void main(String[] arguments) throws Exception;
@@ -63,20 +69,61 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
         return text;
     }
 
+    /** The rate covers the time from the first group's join to the last group's end, because groups can start apart. */
     @Override
     public double consume(String topic, long messages) throws Exception {
+        int groups = setup.option("consumerGroups", 1);
         List<String> lines = run(
-                ConsumerPerformance::main,
+                arguments -> consumeInNewGroups(groups, arguments),
                 "--bootstrap-server=" + setup.endpoints(),
                 "--topic=" + topic,
                 "--num-records=" + messages,
-                "--group=bench-" + UUID.randomUUID());
-        List<String> columns = List.of(lines.get(0).split(", "));
-        String[] values = lines.get(lines.size() - 1).split(", ");
-        if (Long.parseLong(values[columns.indexOf("data.consumed.in.nMsg")]) < messages) {
-            throw new IllegalStateException("not all of " + messages + " records were read: " + lines);
+                "--date-format=" + TIME_FORMAT);
+        String header = lines.get(0);
+        List<String> columns = List.of(header.split(", "));
+        List<String> results = lines.stream().filter(line -> !line.equals(header)).toList();
+        if (results.size() != groups) {
+            throw new IllegalStateException("expected one result for each of " + groups + " groups: " + lines);
         }
-        return Double.parseDouble(values[columns.indexOf("fetch.nMsg.sec")]);
+        long received = 0;
+        long firstJoinMillis = Long.MAX_VALUE;
+        long lastEndMillis = Long.MIN_VALUE;
+        for (String result : results) {
+            String[] values = result.split(", ");
+            long receivedByGroup = Long.parseLong(values[columns.indexOf("data.consumed.in.nMsg")]);
+            if (receivedByGroup < messages) {
+                throw new IllegalStateException("not all of " + messages + " records were read: " + lines);
+            }
+            long endMillis = OffsetDateTime.parse(values[columns.indexOf("end.time")])
+                    .toInstant()
+                    .toEpochMilli();
+            long fetchMillis = Long.parseLong(values[columns.indexOf("fetch.time.ms")]);
+            received += receivedByGroup;
+            firstJoinMillis = Math.min(firstJoinMillis, endMillis - fetchMillis);
+            lastEndMillis = Math.max(lastEndMillis, endMillis);
+        }
+        return received * 1000.0 / (lastEndMillis - firstJoinMillis);
+    }
+
+    /** Runs one ConsumerPerformance for each group, all at once. */
+    private static void consumeInNewGroups(int groups, String[] sharedArguments) throws Exception {
+        List<Callable<Void>> consumers = new ArrayList<>();
+        for (int i = 0; i < groups; i++) {
+            List<String> arguments = new ArrayList<>(List.of(sharedArguments));
+            arguments.add("--group=bench-" + UUID.randomUUID());
+            consumers.add(() -> {
+                ConsumerPerformance.main(arguments.toArray(String[]::new));
+                return null;
+            });
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(groups);
+        try {
+            for (Future<Void> consumer : threads.invokeAll(consumers)) {
+                consumer.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
     }
 
     /** Returns the tool's output, and copies it to the log. */
