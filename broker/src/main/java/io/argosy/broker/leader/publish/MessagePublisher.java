@@ -36,6 +36,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -85,6 +86,7 @@ public final class MessagePublisher implements Publisher {
         private final CallContext context;
         private final SendRequest request;
         private final Completion<SendResult> completion;
+        private final Executor resultExecutor;
         private final List<IncomingMessage> messages = new ArrayList<>(1);
         private String topicName = "";
 
@@ -107,6 +109,7 @@ public final class MessagePublisher implements Publisher {
             this.request = request;
             this.senderId = request.senderId();
             this.completion = completion;
+            this.resultExecutor = completion.resultExecutor();
         }
 
         void start() {
@@ -378,7 +381,7 @@ public final class MessagePublisher implements Publisher {
                 }
                 close();
             });
-            batcher.add(lane, producer, requestPart, nowMillis);
+            batcher.add(lane, producer, requestPart, nowMillis, resultExecutor);
         }
 
         /**

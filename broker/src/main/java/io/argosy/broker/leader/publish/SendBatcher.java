@@ -17,6 +17,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ObjIntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +30,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link SerialRunner} proposes the entries of a lane in order, on whichever thread is available. The class uses a
  * lock instead of an owner thread, so that a lone send does not pay for a thread hand-off.
+ *
+ * <p>The applier only passes the outcome of a committed entry to the lane's executor, normally the network thread of the
+ * client's connection. That thread responds to the sends and proposes the lane's next entry (ADR 118).
  */
 final class SendBatcher {
 
@@ -100,11 +105,14 @@ final class SendBatcher {
     /**
      * Adds the messages to the buffer of their client and queue. They are proposed immediately, unless that buffer has
      * a log entry in flight and can collect more. The caller must not hold a lock.
+     *
+     * @param executor runs tasks in order. A lane keeps the executor of its first send until it is idle, so that its
+     *     outcomes stay in order.
      */
-    void add(BatchQueueKey key, Producer producer, RequestPart part, long nowMillis) {
+    void add(BatchQueueKey key, Producer producer, RequestPart part, long nowMillis, Executor executor) {
         BatchQueue lane;
         synchronized (this) {
-            lane = batchQueues.computeIfAbsent(key, BatchQueue::new);
+            lane = batchQueues.computeIfAbsent(key, first -> new BatchQueue(key, executor));
             PendingEntry last = lane.queuedEntries.peekLast();
             if (last == null
                     || !last.producer.equals(producer)
@@ -122,6 +130,7 @@ final class SendBatcher {
     private final class BatchQueue {
 
         private final BatchQueueKey key;
+        private final Executor executor;
         private final SerialRunner runner = new SerialRunner(SendBatcher.this, this::nextStep);
         /** The entries that are not proposed yet. Only the last one accepts more sends. */
         private final Deque<PendingEntry> queuedEntries = new ArrayDeque<>(2);
@@ -131,8 +140,9 @@ final class SendBatcher {
         /** Once an entry fails for lost leadership, waiting sends fail too, so they cannot overtake its retry. */
         private boolean leadershipLost;
 
-        BatchQueue(BatchQueueKey key) {
+        BatchQueue(BatchQueueKey key, Executor executor) {
             this.key = key;
+            this.executor = executor;
         }
 
         private Optional<Runnable> nextStep() {
@@ -159,7 +169,20 @@ final class SendBatcher {
             }
             inFlight++;
             return Optional.of(() -> proposer.propose(
-                    first.toCommand(key, nowMillis), PublishOutcome.class, outcome -> onOutcome(first, outcome)));
+                    first.toCommand(key, nowMillis), PublishOutcome.class, outcome -> dispatchOutcome(first, outcome)));
+        }
+
+        /** A failure is handled at once, because it must stop the sends that would overtake its retry. */
+        private void dispatchOutcome(PendingEntry entry, Outcome<PublishOutcome> outcome) {
+            if (!outcome.isDone()) {
+                onOutcome(entry, outcome);
+                return;
+            }
+            try {
+                executor.execute(() -> onOutcome(entry, outcome));
+            } catch (RejectedExecutionException stopped) {
+                onOutcome(entry, outcome); // The lane may also hold sends from other connections.
+            }
         }
 
         private void onOutcome(PendingEntry entry, Outcome<PublishOutcome> outcome) {

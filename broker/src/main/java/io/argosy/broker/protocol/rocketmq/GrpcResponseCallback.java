@@ -2,7 +2,9 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.Completion;
+import io.argosy.wire.grpc.EventLoops;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -21,6 +23,12 @@ final class GrpcResponseCallback<R> extends DelegatingResponseSink implements Co
     @Override
     public void complete(R result) {
         send(encoder.apply(result));
+    }
+
+    /** Returns the network thread that has read the request, which would write the response anyway. */
+    @Override
+    public Executor resultExecutor() {
+        return EventLoops.current().orElse(Runnable::run);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.publish;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
@@ -22,10 +23,14 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
+import io.argosy.wire.grpc.EventLoops;
+import io.argosy.wire.testing.Background;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,6 +58,46 @@ final class SendBatcherTest {
         assertThat(messagesPerEntry()).containsExactly(1, 3);
         assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
         assertThat(results(responses)).extracting(SendResultEntry::getMessageId).containsExactly("a", "b", "c", "d");
+    }
+
+    @Test
+    void networkThreadRespondsAndProposesTheNextEntry() throws Exception {
+        var networkThread = EventLoops.newGroup("test-network", 1);
+        CountDownLatch busy = new CountDownLatch(1);
+        try {
+            List<Response> responses = networkThread
+                    .submit(() -> List.of(startSend(message("a")), startSend(message("b"))))
+                    .get();
+            networkThread.execute(() -> Background.await(busy));
+
+            leader.raft.resumeCommits();
+
+            assertThat(messagesPerEntry()).containsExactly(1);
+            assertThat(responses).noneMatch(response -> response.completed);
+            busy.countDown();
+            await().until(() ->
+                    networkThread.submit(() -> responses.get(1).completed).get());
+            assertThat(results(responses))
+                    .extracting(SendResultEntry::getOffset)
+                    .containsExactly(0L, 1L);
+        } finally {
+            busy.countDown();
+            networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+        }
+    }
+
+    @Test
+    void laneContinuesAfterItsNetworkThreadHasStopped() throws Exception {
+        var networkThread = EventLoops.newGroup("test-network", 1);
+        Response first = networkThread.submit(() -> startSend(message("a"))).get();
+        Response second = startSend(message("b"));
+        networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+
+        leader.raft.resumeCommits();
+
+        assertThat(results(List.of(first, second)))
+                .extracting(SendResultEntry::getOffset)
+                .containsExactly(0L, 1L);
     }
 
     @Test
