@@ -51,10 +51,12 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
                 ReceiveAndPullFieldCodec.longPollTimeout(
                         request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isFromRemotingClient(request) ? PullMode.REMOTING_CONSUMER : mode);
-        pullApi.pull(context, decoded, sink.streamingCallback(this::encodeResponses));
+        // The remoting format has its own checksum, which the replica with the client's connection computes.
+        DeliveredMessageEncoder messages = isFromRemotingClient(request) ? encoder.withoutDigest() : encoder;
+        pullApi.pull(context, decoded, sink.streamingCallback(result -> encodeResponses(result, messages)));
     }
 
-    private List<ByteString> encodeResponses(PullResult result) {
+    private static List<ByteString> encodeResponses(PullResult result, DeliveredMessageEncoder encoder) {
         PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
         response.setStatus(result.error().map(ErrorStatusMapper::of).orElse(Statuses.OK));
         List<ByteString> responses = new ArrayList<>(result.messages().size() + 2);

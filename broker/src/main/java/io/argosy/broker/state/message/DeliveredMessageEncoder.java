@@ -51,8 +51,10 @@ public final class DeliveredMessageEncoder {
     /** An upper bound on the fields that the broker adds, excluding the store host and receipt handle strings. */
     private static final int FIXED_FIELDS_BYTES_MAX = 256;
 
+    private static final ThreadLocal<MessageDigest> MD5 = ThreadLocal.withInitial(DeliveredMessageEncoder::newMd5);
+
     private final String storeHost;
-    private final ThreadLocal<MessageDigest> md5 = ThreadLocal.withInitial(DeliveredMessageEncoder::newMd5);
+    private final boolean addsDigest;
 
     /**
      * Creates an encoder.
@@ -61,7 +63,17 @@ public final class DeliveredMessageEncoder {
      *     replicas
      */
     public DeliveredMessageEncoder(String storeHost) {
+        this(storeHost, true);
+    }
+
+    private DeliveredMessageEncoder(String storeHost, boolean addsDigest) {
         this.storeHost = storeHost;
+        this.addsDigest = addsDigest;
+    }
+
+    /** Returns an encoder that computes no digest of the body, for a reader that would not verify it. */
+    public DeliveredMessageEncoder withoutDigest() {
+        return new DeliveredMessageEncoder(storeHost, false);
     }
 
     /**
@@ -139,9 +151,11 @@ public final class DeliveredMessageEncoder {
 
     private void write(CodedOutputStream out, ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata)
             throws IOException {
-        ProtoFieldWriter.writeHeader(out, BODY_DIGEST_FIELD, 2 + 2 + 32);
-        out.writeEnum(1, DIGEST_MD5);
-        out.writeByteArray(2, md5Hex(stored, scan));
+        if (addsDigest) {
+            ProtoFieldWriter.writeHeader(out, BODY_DIGEST_FIELD, 2 + 2 + 32);
+            out.writeEnum(1, DIGEST_MD5);
+            out.writeByteArray(2, md5Hex(stored, scan));
+        }
         if (scan.bodyEncoding() == 0) {
             out.writeEnum(BODY_ENCODING_FIELD, ENCODING_IDENTITY);
         }
@@ -165,8 +179,8 @@ public final class DeliveredMessageEncoder {
         out.writeInt32(DELIVERY_ATTEMPT_FIELD, metadata.deliveryAttempt());
     }
 
-    private byte[] md5Hex(ByteBuffer stored, ProtoMessageValidator scan) {
-        MessageDigest digest = md5.get();
+    private static byte[] md5Hex(ByteBuffer stored, ProtoMessageValidator scan) {
+        MessageDigest digest = MD5.get();
         digest.reset();
         if (scan.bodyLength() > 0) {
             digest.update(stored.slice(scan.bodyPosition(), scan.bodyLength()));

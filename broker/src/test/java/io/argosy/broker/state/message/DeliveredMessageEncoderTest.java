@@ -66,6 +66,20 @@ class DeliveredMessageEncoderTest {
     }
 
     @Test
+    void encoderWithoutDigestOmitsOnlyTheDigest() throws Exception {
+        Message stored =
+                Message.newBuilder().setBody(ByteString.copyFromUtf8("x")).build();
+        DeliveryMetadata metadata = DeliveryMetadata.forPull("", 3, 77, 5);
+        Message.Builder expected = expectedMessage(stored, metadata).toBuilder();
+        expected.getSystemPropertiesBuilder().clearBodyDigest();
+
+        ByteString delivered =
+                encoder.withoutDigest().encodeMessage(stored.toByteString().asReadOnlyByteBuffer(), metadata);
+
+        assertThat(Message.parseFrom(delivered)).isEqualTo(expected.build());
+    }
+
+    @Test
     void missingSystemPropertiesAreAdded() throws Exception {
         Message stored =
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("x")).build();
