@@ -39,6 +39,19 @@ public record CallContext(
                 && userAgent.equals(other.userAgent);
     }
 
+    public CallContext withIdentity(AuthenticationResult verified) {
+        return new CallContext(
+                clientId,
+                verified,
+                address,
+                language,
+                clientVersion,
+                namespace,
+                userAgent,
+                deadlineNanos,
+                alreadyWaitedNanos);
+    }
+
     public CallContext withWaitTime(long nanos) {
         return new CallContext(
                 clientId, identity, address, language, clientVersion, namespace, userAgent, deadlineNanos, nanos);

@@ -43,7 +43,19 @@ public interface PullByOffsetApi {
             RawFilterExpression filter,
             int messagesMax,
             Duration waitMax,
-            PullMode mode) {}
+            PullMode mode) {
+
+        public PullRequest withNames(String fullGroup, String fullTopic) {
+            return new PullRequest(
+                    fullGroup, new QueueName(fullTopic, queue.queueId()), offset, filter, messagesMax, waitMax, mode);
+        }
+
+        /** Returns the request with which a pull continues elsewhere, after it has waited for this long. */
+        public PullRequest afterWaiting(long nanos) {
+            Duration left = Duration.ofNanos(Math.max(0, waitMax.toNanos() - nanos));
+            return new PullRequest(group, queue, offset, filter, messagesMax, left, mode);
+        }
+    }
 
     /**
      * The result of reading a queue by offset.

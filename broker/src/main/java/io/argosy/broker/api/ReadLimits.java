@@ -10,5 +10,8 @@ public final class ReadLimits {
 
     public static final int MESSAGES_MAX = 1024;
 
+    /** The maximum number of messages in one response to a RocketMQ client. */
+    public static final int ROCKETMQ_MESSAGES_MAX = 32;
+
     private ReadLimits() {}
 }

@@ -92,12 +92,16 @@ public final class BrokerMetrics implements ProtocolMetrics {
     private final MeterRegistry registry;
     private final LongSupplier nanoClock;
     private volatile Supplier<List<GaugeValue>> retentionGauges = List::of;
+    private final Counter delivered;
     private final Counter leaderChanges;
     private final Map<RoleChangeReason, Counter> roleChanges = new EnumMap<>(RoleChangeReason.class);
 
     public BrokerMetrics(MeterRegistry registry, LongSupplier nanoClock) {
         this.registry = registry;
         this.nanoClock = nanoClock;
+        this.delivered = Counter.builder("argosy.deliver")
+                .description("Messages delivered to consumers (leader only)")
+                .register(registry);
         this.leaderChanges = Counter.builder("argosy.raft.leader.changes")
                 .description("Leader changes that this replica has seen")
                 .register(registry);
@@ -154,13 +158,15 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     /** Wraps the RPC handlers so that they record latency, errors and delivered messages. */
     public Map<String, LeaderOnlyRpcMethod> meteredDisk(Map<String, LeaderOnlyRpcMethod> calls) {
-        Counter delivered = Counter.builder("argosy.deliver")
-                .description("Messages delivered to consumers (leader only)")
-                .register(registry);
         Map<String, LeaderOnlyRpcMethod> metered = new HashMap<>(calls);
         metered.replaceAll((method, call) -> call.withHandler(new MeteredCall(
                 call.handler(), callLatency(method), reason -> countRejection(method, reason), delivered, nanoClock)));
         return metered;
+    }
+
+    @Override
+    public void countDelivered(int messages) {
+        delivered.increment(messages);
     }
 
     @Override

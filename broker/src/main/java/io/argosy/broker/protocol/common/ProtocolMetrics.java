@@ -13,6 +13,9 @@ public interface ProtocolMetrics {
     /** Counts a rejection whose reason is not a RocketMQ code. Both labels must come from a fixed set. */
     void countRejection(String method, String reason);
 
+    /** Counts messages that were delivered to a consumer. */
+    void countDelivered(int messages);
+
     /** Returns a recorder for the latency and errors of requests, which are reported under the given method name. */
     RequestMeter requestMeter(String method);
 

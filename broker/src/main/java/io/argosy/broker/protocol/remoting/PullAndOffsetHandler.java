@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.broker.api.ReadLimits.ROCKETMQ_MESSAGES_MAX;
 import static io.argosy.server.remoting.RemotingResponseCode.OFFSET_MOVED;
 
 import com.google.protobuf.ByteString;
@@ -81,6 +82,7 @@ final class PullAndOffsetHandler {
     private final QueueBoundsLookup queueBounds;
     private final MessageTraces traces;
     private final LongConsumer broadcastSkips;
+    private final PullRouter router;
     private final InstantSource clock;
     private final PendingOffsetCommits pendingCommits = new PendingOffsetCommits();
 
@@ -91,7 +93,9 @@ final class PullAndOffsetHandler {
             QueueBoundsLookup queueBounds,
             MessageTraces traces,
             LongConsumer broadcastSkips,
+            PullRouter router,
             InstantSource clock) {
+        this.router = router;
         this.broadcastSkips = broadcastSkips;
         this.clock = clock;
         this.selfId = selfId;
@@ -130,7 +134,8 @@ final class PullAndOffsetHandler {
                     REDIRECT_DELAY_NANOS, () -> respond(request, RemotingResponseCode.NO_MESSAGE, offset));
             return;
         }
-        int count = (int) Math.max(1, request.longFieldOr("maxMsgNums", 32));
+        int count = (int)
+                Math.max(1, Math.min(ROCKETMQ_MESSAGES_MAX, request.longFieldOr("maxMsgNums", ROCKETMQ_MESSAGES_MAX)));
         RawFilterExpression filter = filterExpressionOf(request, flag, group, topic);
         Duration wait = Duration.ofMillis(waitMillis);
         PullRequest pull = new PullRequest(
@@ -140,15 +145,21 @@ final class PullAndOffsetHandler {
         if (request.isAnswered()) {
             return;
         }
-        pullFromBroker(request, pull, wait.plusSeconds(10), result -> onPulled(request, topic, offset, result));
+        pullFromBroker(request, router, pull, wait.plusSeconds(10), result -> onPulled(request, topic, offset, result));
     }
 
     /** Pulls through the broker API. After a rejection, the action gets an empty result that carries the error. */
     private static void pullFromBroker(
-            RemotingRequest request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
+            RemotingRequest request,
+            PullRouter router,
+            PullRequest pull,
+            Duration timeout,
+            Consumer<PullResult> action) {
         Consumer<BrokerError> onError =
                 error -> action.accept(PullResult.empty(error.code(), error.text(), pull.offset()));
-        new RemotingApiCall(request, pull.group(), timeout, onError).invoke(BrokerApi::pull, pull, action);
+        RemotingApiCall.Method<PullRequest, PullResult> method =
+                (api, context, argument, completion) -> router.pull(request, api, context, argument, completion);
+        new RemotingApiCall(request, pull.group(), timeout, onError).invoke(method, pull, action);
     }
 
     /**
@@ -478,7 +489,7 @@ final class PullAndOffsetHandler {
             Consumer<Optional<Message>> callback) {
         PullRequest pull = singleMessagePullRequest(
                 group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
-        pullFromBroker(request, pull, TIMEOUT, result -> {
+        pullFromBroker(request, PullRouter.FORWARDING, pull, TIMEOUT, result -> {
             callback.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });
     }
@@ -495,6 +506,7 @@ final class PullAndOffsetHandler {
         QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
         pullFromBroker(
                 request,
+                PullRouter.FORWARDING,
                 singleMessagePullRequest(group, queue, 0, RemotingClientSessions.filter(subscription)),
                 TIMEOUT,
                 result -> {

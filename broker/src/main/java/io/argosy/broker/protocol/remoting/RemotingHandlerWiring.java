@@ -66,7 +66,8 @@ public final class RemotingHandlerWiring {
             Supplier<DelayLevels> delayLevels,
             MessageTraces traces,
             HostResolver resolver,
-            TopicRegistrationWaiter registrationWaiter) {
+            TopicRegistrationWaiter registrationWaiter,
+            PullRouter pulls) {
 
         public static Dependencies of(
                 BrokerServices services,
@@ -107,7 +108,8 @@ public final class RemotingHandlerWiring {
                             () -> tracesEnabled && services.features().isOn(Feature.MESSAGE_TRACES),
                             user -> services.authorizer().table().onlyNamespaceOf(user)),
                     HostResolver.SYSTEM,
-                    nameServers);
+                    nameServers,
+                    new DirectPullRouter(services));
         }
     }
 
@@ -152,6 +154,7 @@ public final class RemotingHandlerWiring {
                 dependencies.queueBounds,
                 dependencies.traces,
                 dependencies.broadcastSkips,
+                dependencies.pulls,
                 clock);
         RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.auditLog());
         MessageSearchHandler searches = new MessageSearchHandler(

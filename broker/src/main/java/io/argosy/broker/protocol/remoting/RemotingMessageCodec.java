@@ -339,7 +339,7 @@ final class RemotingMessageCodec {
         return UnsafeByteOperations.unsafeWrap(out.flip());
     }
 
-    /** Parses a delivered message, and adds its queue ID, offset and store time. */
+    /** Parses a delivered message, and adds its queue ID, offset and store time. A missing born time is the store time. */
     static Message parse(DeliveredMessage delivered) {
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(delivered.bytes()).newCodedInput();
         // Let the parsed body share the input buffer (aliasing). Protobuf still copies a read-only heap buffer once, so
@@ -347,10 +347,14 @@ final class RemotingMessageCodec {
         in.enableAliasing(true);
         try {
             Message.Builder message = Message.newBuilder().mergeFrom(in);
-            message.getSystemPropertiesBuilder()
+            Timestamp stored = timestamp(delivered.metadata().storeTimestampMillis());
+            SystemProperties.Builder system = message.getSystemPropertiesBuilder()
                     .setQueueId(delivered.metadata().queueId())
                     .setQueueOffset(delivered.metadata().queueOffset())
-                    .setStoreTimestamp(timestamp(delivered.metadata().storeTimestampMillis()));
+                    .setStoreTimestamp(stored);
+            if (!system.hasBornTimestamp()) {
+                system.setBornTimestamp(stored);
+            }
             return message.build();
         } catch (IOException e) {
             throw new IllegalStateException("a stored message cannot be parsed", e);

@@ -11,8 +11,7 @@ import java.time.Duration;
 /** Decodes and encodes the fields that receive and pull requests have in common. */
 final class ReceiveAndPullFieldCodec {
 
-    /** The maximum number of messages in one response to a RocketMQ client. */
-    static final int BATCH_MAX = 32;
+    static final int BATCH_MAX = ReadLimits.ROCKETMQ_MESSAGES_MAX;
 
     private ReceiveAndPullFieldCodec() {}
 

@@ -461,6 +461,9 @@ class KafkaConnectionTest {
 
     private final class Rejections implements ProtocolMetrics {
         @Override
+        public void countDelivered(int messages) {}
+
+        @Override
         public void countRejection(String method, String reason) {
             rejections.add(method + " " + reason);
         }

@@ -469,6 +469,9 @@ class ProduceHandlerTest {
         public void onChange(Runnable listener) {}
 
         @Override
+        public void countDelivered(int messages) {}
+
+        @Override
         public void countRejection(String method, String reason) {}
 
         @Override

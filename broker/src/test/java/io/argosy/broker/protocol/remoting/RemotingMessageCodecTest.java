@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.remoting.RemotingProperties;
@@ -63,6 +65,19 @@ class RemotingMessageCodecTest {
                 .containsEntry("PGROUP", "p")
                 .containsEntry("odd", "a\tb")
                 .containsEntry("CLUSTER", "argosy");
+    }
+
+    @Test
+    void storeTimeReplacesOnlyAMissingBornTime() throws IOException {
+        assertThat(bornMillisOnDelivery(toStoredMessage())).isEqualTo(NOW - 5);
+        assertThat(bornMillisOnDelivery(Message.getDefaultInstance())).isEqualTo(NOW);
+    }
+
+    private static long bornMillisOnDelivery(Message stored) {
+        var delivered = new DeliveredMessage(
+                stored.toByteString().asReadOnlyByteBuffer(), DeliveryMetadata.forPull("", 0, 0, NOW));
+        return RemotingMessageCodec.millis(
+                RemotingMessageCodec.parse(delivered).getSystemProperties().getBornTimestamp());
     }
 
     @Test

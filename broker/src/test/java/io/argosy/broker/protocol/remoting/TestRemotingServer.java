@@ -196,7 +196,8 @@ final class TestRemotingServer implements AutoCloseable {
                         () -> DelayLevels.DEFAULT,
                         new MessageTraces(() -> false, user -> ""),
                         host -> CompletableFuture.completedFuture(List.of()),
-                        (topic, queueCount, task) -> task.run()),
+                        (topic, queueCount, task) -> task.run(),
+                        PullRouter.FORWARDING),
                 request -> new ForwardingBrokerApi(request, () -> 0),
                 () -> 0);
         clients = handlers.clients;

@@ -377,7 +377,7 @@ public final class RemotingRequest {
     }
 
     /** Runs the action, and turns an exception into an error response. */
-    void runOrFail(Runnable action) {
+    public void runOrFail(Runnable action) {
         try {
             action.run();
         } catch (RemotingResponseCode.RejectedException rejected) {
