@@ -97,13 +97,14 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
 
     /**
      * Returns a test of whether a file position is in the page cache. The test reads one byte and checks whether that
-     * caused disk I/O; such an isolated read triggers no readahead. Positions beyond the end of the file count as
-     * uncached.
+     * caused disk I/O; such an isolated read triggers no readahead. For a position beyond the end of the file, it tests
+     * the block before the last one, because the last block is cached even after a direct write.
      */
     static PageCacheProbe pageCacheProbeOf(ReopeningReadChannel file) {
         return position -> {
+            long tested = Math.max(0, Math.min(position, file.sizeBytes() - 1 - BLOCK_BYTES));
             long before = threadDiskReadBytes();
-            return file.read(ByteBuffer.allocate(1), position) > 0 && threadDiskReadBytes() == before;
+            return file.read(ByteBuffer.allocate(1), tested) > 0 && threadDiskReadBytes() == before;
         };
     }
 
@@ -111,7 +112,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * Returns the number of bytes that this thread has read from disks, according to Linux's I/O statistics. Returns 0
      * if those are unavailable, in which case all data appears to be in the page cache.
      */
-    private static long threadDiskReadBytes() throws IOException {
+    static long threadDiskReadBytes() throws IOException {
         if (!Files.isReadable(THREAD_IO_STATS)) {
             return 0;
         }

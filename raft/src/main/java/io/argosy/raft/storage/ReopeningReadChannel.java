@@ -29,10 +29,22 @@ final class ReopeningReadChannel implements Closeable {
 
     /** Reads at the position, and returns the number of bytes read or -1 at the end of the file. */
     int read(ByteBuffer target, long position) throws IOException {
+        return (int) call(current -> current.read(target, position));
+    }
+
+    long sizeBytes() throws IOException {
+        return call(FileChannel::size);
+    }
+
+    private interface Operation {
+        long applyTo(FileChannel channel) throws IOException;
+    }
+
+    private long call(Operation operation) throws IOException {
         while (true) {
             FileChannel current = currentChannel();
             try {
-                return current.read(target, position);
+                return operation.applyTo(current);
             } catch (ClosedByInterruptException e) {
                 throw e;
             } catch (ClosedChannelException e) {

@@ -55,6 +55,21 @@ class DirectIoFileReaderTest {
     }
 
     @Test
+    void cachedEndOfAFileIsNotReadFromTheDisk(@TempDir Path directory) throws IOException {
+        Path path = Files.write(directory.resolve("segment"), content);
+        ByteBuffer target = ByteBuffer.allocate(content.length);
+        try (Disk.DiskFile file = new FileSystemDisk().open(path, false)) {
+            file.force();
+            long before = DirectIoFileReader.threadDiskReadBytes();
+
+            Disk.PositionalReader backlogReader = file::readUncached;
+            assertThat(backlogReader.readFully(target, 0)).isEqualTo(content.length);
+
+            assertThat(DirectIoFileReader.threadDiskReadBytes() - before).isLessThan(content.length / 2);
+        }
+    }
+
+    @Test
     void pageCacheResidencyIsRecheckedAfterAWholeRegionIsRead() throws IOException {
         long part = 7 * DirectIoFileReader.REGION_BYTES;
         inPageCache = true;
