@@ -2,6 +2,7 @@ package io.argosy.raft.storage;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * A sparse index from log index to file position in one segment. It has a <em>point</em>, the position of one entry or
@@ -9,16 +10,22 @@ import java.util.Arrays;
  * <em>break</em>. A break is a log index whose entry does not directly follow the previous entry in the file, because
  * of a truncation or corruption.
  *
- * <p>The methods are synchronized. The writer adds a point only every few hundred entries, so a queue would not be
- * cheaper.
+ * <p>The writer also adds a point after each large entry, so that such an entry is read without its neighbors. These
+ * additional points are not saved, and {@link #thinOutOldest} removes them.
+ *
+ * <p>The methods are synchronized. The writer adds a point only every few kilobytes, so a queue would not be cheaper.
  */
 final class SegmentIndex {
 
     static final int INTERVAL_BYTES = 32 << 10;
 
+    /** The size from which an entry gets its own point. Kafka's default batches have up to twice this size. */
+    static final int LARGE_ENTRY_BYTES = 8 << 10;
+
     private long[] entryIndexes = new long[16];
     private long[] filePositions = new long[16];
     private int count;
+    private int additionalPointCount;
     private long[] nonContiguousEntryIndexes = new long[0];
 
     /**
@@ -49,6 +56,46 @@ final class SegmentIndex {
     synchronized void addIfIntervalReached(long index, long position) {
         if (count == 0 || position - filePositions[count - 1] >= INTERVAL_BYTES) {
             add(index, position);
+        }
+    }
+
+    /** Like {@link #addIfIntervalReached}, but also adds a position that follows large entries. */
+    synchronized void addWritten(long index, long position) {
+        if (count == 0 || position - filePositions[count - 1] >= INTERVAL_BYTES) {
+            add(index, position);
+        } else if (needsPoint(index - entryIndexes[count - 1], position - filePositions[count - 1])) {
+            add(index, position);
+            additionalPointCount++;
+        }
+    }
+
+    /** Returns whether the writer adds a point after so many entries with so many bytes. */
+    static boolean needsPoint(long entries, long bytes) {
+        return entries > 0 && bytes >= Math.min(INTERVAL_BYTES, entries * LARGE_ENTRY_BYTES);
+    }
+
+    /** Keeps the additional points of only so many of the last indexes that their total stays within the limit. */
+    static void thinOutOldest(List<SegmentIndex> oldestFirst, int additionalPointsMax) {
+        long total = 0;
+        for (int i = oldestFirst.size() - 1; i >= 0; i--) {
+            total += oldestFirst.get(i).additionalPointCount();
+            if (total > additionalPointsMax) {
+                oldestFirst.get(i).thinOut();
+            }
+        }
+    }
+
+    private synchronized int additionalPointCount() {
+        return additionalPointCount;
+    }
+
+    private synchronized void thinOut() {
+        if (additionalPointCount > 0) {
+            long[][] kept = copyArrays();
+            entryIndexes = kept[0];
+            filePositions = kept[1];
+            count = entryIndexes.length;
+            additionalPointCount = 0;
         }
     }
 
@@ -126,9 +173,21 @@ final class SegmentIndex {
                 point + 1 < count ? filePositions[point + 1] : Long.MAX_VALUE);
     }
 
+    /** Returns the log indexes and positions of the points, without the additional ones, and the breaks. */
     synchronized long[][] copyArrays() {
+        long[] indexes = new long[count];
+        long[] positions = new long[count];
+        int kept = 0;
+        for (int i = 0; i < count; i++) {
+            if (kept == 0
+                    || filePositions[i] - positions[kept - 1] >= INTERVAL_BYTES
+                    || Arrays.binarySearch(nonContiguousEntryIndexes, entryIndexes[i]) >= 0) {
+                indexes[kept] = entryIndexes[i];
+                positions[kept++] = filePositions[i];
+            }
+        }
         return new long[][] {
-            Arrays.copyOf(entryIndexes, count), Arrays.copyOf(filePositions, count), nonContiguousEntryIndexes.clone()
+            Arrays.copyOf(indexes, kept), Arrays.copyOf(positions, kept), nonContiguousEntryIndexes.clone()
         };
     }
 

@@ -19,8 +19,11 @@ final class SegmentReader {
     private static final int RECORD_FRAMING_BYTES_MAX =
             SegmentRecordHeader.TRAILER_BYTES + SegmentRecordHeader.SECTOR_BYTES + SegmentRecordHeader.HEADER_BYTES;
 
-    /** Requested entries that are at most this many bytes apart in the file are fetched with a single read. */
-    private static final long COALESCED_READ_GAP_BYTES_MAX = 64 << 10;
+    /**
+     * Requested entries that are at most this many bytes apart in the file are fetched with a single read. Copying a
+     * larger gap from the page cache costs more than another system call.
+     */
+    private static final long COALESCED_READ_GAP_BYTES_MAX = 8 << 10;
 
     /**
      * If two positions in the sparse index are further apart than this, the entry headers between them are scanned to

@@ -178,7 +178,7 @@ final class SegmentRecordWriter {
         for (int i = from; i < to; i++) {
             LogEntry entry = entries.get(i);
             hasConfig |= entry.type() == EntryType.CONFIG;
-            pendingIndexPoints.addIfIntervalReached(
+            pendingIndexPoints.addIfNeeded(
                     entry.index(), i == from ? recordPosition : position + stagingBuffer.position());
             entry.encodeHeader(stagingBuffer);
             stagingBuffer.put(entry.payload());
@@ -302,8 +302,8 @@ final class SegmentRecordWriter {
             count = 0;
         }
 
-        void addIfIntervalReached(long index, long position) {
-            if (count > 0 && position - positions[count - 1] < SegmentIndex.INTERVAL_BYTES) {
+        void addIfNeeded(long index, long position) {
+            if (count > 0 && !SegmentIndex.needsPoint(index - indexes[count - 1], position - positions[count - 1])) {
                 return;
             }
             if (count == indexes.length) {
@@ -316,7 +316,7 @@ final class SegmentRecordWriter {
 
         void moveTo(SegmentIndex index) {
             for (int i = 0; i < count; i++) {
-                index.addIfIntervalReached(indexes[i], positions[i]);
+                index.addWritten(indexes[i], positions[i]);
             }
         }
     }

@@ -40,6 +40,12 @@ final class SegmentedLog implements RaftLog {
     /** The maximum bytes written between two fsyncs, because each record header stores this count in 31 bits. */
     private static final int UNSYNCED_BYTES_MAX = 1 << 30;
 
+    /**
+     * Limits the heap for the exact positions of large entries in sealed segments ({@link SegmentIndex}) to about 10 MiB.
+     * That covers the newest 4 GiB or more, which are the most likely to be read from the page cache.
+     */
+    private static final int ADDITIONAL_INDEX_POINTS_MAX = 1 << 19;
+
     private final Disk disk;
     private final Path directory;
     private final long segmentBytes;
@@ -469,6 +475,8 @@ final class SegmentedLog implements RaftLog {
         } catch (IOException e) {
             throw recordFatalIoError(e);
         }
+        SegmentIndex.thinOutOldest(
+                segments.stream().map(segment -> segment.index).toList(), ADDITIONAL_INDEX_POINTS_MAX);
         log.info(
                 "segment sealed file={} firstIndex={} lastIndex={}", sealed.fileName(), sealed.firstIndex(), lastIndex);
     }

@@ -132,6 +132,28 @@ class ScatteredReadTest {
         assertThat(store.log().read(indexes, 10, 13, buffer)).hasSize(3);
     }
 
+    @Test
+    void batchesOfKafkasDefaultSizeAreReadWithoutTheirNeighbors() throws IOException {
+        int batchBytes = 15_600;
+        store.log().rollSegment();
+        long first = store.log().lastIndex() + 1;
+        for (int append = 0; append < 10; append++) {
+            List<LogEntry> batches = new ArrayList<>();
+            for (int i = 0; i < 5; i++) {
+                long index = first + 5 * append + i;
+                batches.add(LogEntry.of(index, 1_000_000, EntryType.COMMAND, ByteBuffer.allocate(batchBytes)));
+            }
+            store.log().append(batches);
+        }
+        long[] indexes = LongStream.range(0, 16).map(i -> first + 3 * i).toArray();
+        ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
+
+        assertThat(store.log().read(indexes, 0, indexes.length, buffer))
+                .extracting(LogEntry::index)
+                .containsExactlyElementsOf(LongStream.of(indexes).boxed().toList());
+        assertThat(buffer.position()).isLessThan(indexes.length * (batchBytes + 1024));
+    }
+
     /** Reads past the page cache would hold up a writer of the same file. */
     @Test
     void onlySealedSegmentsBypassThePageCache() throws IOException {
