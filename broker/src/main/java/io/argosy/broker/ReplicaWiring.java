@@ -4,6 +4,7 @@ import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.access.ClientNamespaces;
 import io.argosy.broker.leader.access.token.TokenVerifier;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.quota.CreationQuotas;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
@@ -70,6 +71,7 @@ final class ReplicaWiring {
     final SystemTimeScheduler timers;
 
     private final LeaderMemoryBudget leaderMemoryBudget = LeaderMemoryBudget.ofProcess();
+    private final CommitLatencyMeter commitLatency = new CommitLatencyMeter();
     private final DeferredServiceRegistry peerServices = new DeferredServiceRegistry();
     private final ThreadedLoopFactory loopFactory;
 
@@ -114,7 +116,8 @@ final class ReplicaWiring {
                 context.nanoClock,
                 context.clock,
                 peerServices);
-        node = new LateBoundRaftNodeProxy(metrics.commitLatencyRecorder(), context.nanoClock);
+        node = new LateBoundRaftNodeProxy(
+                metrics.commitLatencyRecorder().andThen(commitLatency::record), context.nanoClock);
         messageLog = new MessageLog(node::log);
         otherGroupRoutes = lifecycle.add(
                 "other groups",
@@ -162,6 +165,7 @@ final class ReplicaWiring {
                         config.group(),
                         context.self,
                         node,
+                        commitLatency,
                         messageLog,
                         state,
                         creationQuotas(),

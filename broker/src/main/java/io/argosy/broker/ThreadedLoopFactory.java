@@ -1,12 +1,10 @@
 package io.argosy.broker;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderExecutors;
 import io.argosy.broker.leader.leases.ConsumeLoopThread;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.wire.grpc.DaemonThreads;
-import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -31,7 +29,6 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     private final Consumer<Throwable> onFatal;
     private final ExecutorService workers;
     private final List<ExecutorService> readerPools = new CopyOnWriteArrayList<>();
-    private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
     /**
      * Creates the factory and its worker pool.
@@ -75,11 +72,6 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
                 new ThreadPoolExecutor.DiscardPolicy());
         readerPools.add(pool);
         return pool;
-    }
-
-    @Override
-    public double cpuLoad() {
-        return system.getCpuLoad();
     }
 
     @Override

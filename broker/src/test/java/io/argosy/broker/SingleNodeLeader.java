@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
@@ -45,6 +46,7 @@ public final class SingleNodeLeader implements AutoCloseable {
                         "g1",
                         new ReplicaId(1),
                         raft,
+                        new CommitLatencyMeter(),
                         new MessageLog(raft::log),
                         state,
                         authorizer,

@@ -23,9 +23,4 @@ public interface LeaderExecutors {
     default Executor newReaderPool(String name) {
         return workers();
     }
-
-    /** Returns the machine's CPU load since the last call, from 0 to 1; negative if unknown. */
-    default double cpuLoad() {
-        return -1;
-    }
 }

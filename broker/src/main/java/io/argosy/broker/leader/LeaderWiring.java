@@ -19,6 +19,7 @@ import io.argosy.broker.leader.consume.RecordReadService;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -119,6 +120,7 @@ public final class LeaderWiring {
      *
      * @param group the name of the broker group
      * @param node the Raft node, which need not be running yet
+     * @param commitLatency receives the latency of each proposal that the node commits
      * @param timers the timers for queue assignments, consumer group membership and queue locks
      * @param responseBudget the limit on memory held by responses, shared by all client reads
      * @param autoCreateGuard what this broker knows about the other broker groups of the cluster
@@ -129,6 +131,7 @@ public final class LeaderWiring {
             String group,
             ReplicaId self,
             RaftNode node,
+            CommitLatencyMeter commitLatency,
             MessageLog log,
             ReplicatedState state,
             ResourceAuthorizer authorizer,
@@ -344,7 +347,7 @@ public final class LeaderWiring {
                 state,
                 dependencies.log,
                 dependencies.executors::newReaderPool,
-                dependencies.executors::cpuLoad,
+                dependencies.commitLatency,
                 service.backlogLimiter(),
                 dependencies.timers);
         batchReader = service.newBatchReader(loader);

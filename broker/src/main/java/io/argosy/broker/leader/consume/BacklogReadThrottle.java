@@ -1,16 +1,17 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.leader.core.CommitLatencyMeter;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles reads of old messages in favor of producers. The higher the CPU load, the longer a disk thread pauses after
- * each task. Thread-safe.
+ * Throttles reads of old messages in favor of producers (ADR 121). The more the commit latency exceeds its usual value, the
+ * longer a disk thread pauses after each task. Thread-safe.
  *
- * <p>There is no pause while nothing is published. So that readers can catch up, there is also no pause unless every
- * reader is at least four times as fast as the producers.
+ * <p>There is no pause while nothing is published, or on a follower. So that readers can catch up, there is also no pause
+ * unless every reader is at least four times as fast as the producers.
  */
 final class BacklogReadThrottle {
 
@@ -20,13 +21,19 @@ final class BacklogReadThrottle {
     /** So that readers catch up, throttle only while each reads at least this many messages per message sent. */
     static final int READ_TO_PRODUCE_RATIO_MIN = 4;
 
-    /** The CPU load, from 0 to 1, up to which backlog reads are not throttled. */
-    static final double CPU_LOAD_THRESHOLD = 0.35;
+    /** Pauses begin when the commit latency has doubled, and has risen by at least this much. */
+    static final long TOLERATED_INCREASE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
+    /** The ratio of pause time to work time when the latency has risen by twice the tolerated increase. */
     static final int PAUSE_TO_WORK_RATIO_MAX = 2;
 
-    private final DoubleSupplier cpuLoad;
+    /** Only a read ends a window, so one of this length had hardly any reads. */
+    static final long IDLE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** While reads continue, a higher latency becomes the usual one within about this time. */
+    static final long ADAPTATION_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private final CommitLatencyMeter commitLatency;
     private final LongSupplier newMessageCount;
     private final LongSupplier backlogReaderCount;
     private final LongSupplier nanoClock;
@@ -36,19 +43,19 @@ final class BacklogReadThrottle {
     private long windowStartNanos;
     private long lastNewMessageCount;
     private long lastBacklogReadCount;
+    private long usualLatencyNanos = Long.MAX_VALUE;
     private double pauseToWorkRatio;
 
     /**
-     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
      * @param newMessageCount the total number of published messages
      * @param backlogReaderCount the current number of backlog readers
      */
     BacklogReadThrottle(
-            DoubleSupplier cpuLoad,
+            CommitLatencyMeter commitLatency,
             LongSupplier newMessageCount,
             LongSupplier backlogReaderCount,
             LongSupplier nanoClock) {
-        this.cpuLoad = cpuLoad;
+        this.commitLatency = commitLatency;
         this.newMessageCount = newMessageCount;
         this.backlogReaderCount = backlogReaderCount;
         this.nanoClock = nanoClock;
@@ -62,27 +69,43 @@ final class BacklogReadThrottle {
 
     /** Returns how long a thread must pause after reading backlog messages for the given time. */
     synchronized long pauseNanos(long workNanos) {
-        long nowNanos = nanoClock.getAsLong();
-        if (nowNanos - windowStartNanos >= WINDOW_NANOS) {
-            windowStartNanos = nowNanos;
-            recomputePauseFactor();
+        long elapsedNanos = nanoClock.getAsLong() - windowStartNanos;
+        if (elapsedNanos >= WINDOW_NANOS) {
+            windowStartNanos += elapsedNanos;
+            endWindow(elapsedNanos);
         }
         return Math.min(WINDOW_NANOS / 2, (long) (workNanos * pauseToWorkRatio));
     }
 
-    private void recomputePauseFactor() {
-        long newNow = newMessageCount.getAsLong();
-        long oldNow = backlogReadCount.sum();
-        long came = newNow - lastNewMessageCount;
-        long left = oldNow - lastBacklogReadCount;
-        lastNewMessageCount = newNow;
-        lastBacklogReadCount = oldNow;
-        double load = cpuLoad.getAsDouble();
-        double wanted = came == 0 || left < READ_TO_PRODUCE_RATIO_MIN * came * backlogReaderCount.getAsLong()
-                ? 0
-                : PAUSE_TO_WORK_RATIO_MAX * Math.max(0, load - CPU_LOAD_THRESHOLD) / (1 - CPU_LOAD_THRESHOLD);
+    private void endWindow(long lengthNanos) {
+        long published = newMessageCount.getAsLong() - lastNewMessageCount;
+        long read = backlogReadCount.sum() - lastBacklogReadCount;
+        lastNewMessageCount += published;
+        lastBacklogReadCount += read;
+        OptionalLong latencyNanos = commitLatency.takeMeanNanos();
+        double wanted = 0;
+        if (published > 0 && latencyNanos.isPresent()) {
+            updateUsualLatency(latencyNanos.getAsLong(), lengthNanos);
+            if (read >= READ_TO_PRODUCE_RATIO_MIN * published * backlogReaderCount.getAsLong()) {
+                wanted = ratioAt(latencyNanos.getAsLong());
+            }
+        }
         // Smooth the pause-to-work ratio by averaging it with its previous value. Otherwise the throttle would
         // oscillate between never pausing and hardly working.
         pauseToWorkRatio = (pauseToWorkRatio + wanted) / 2;
+    }
+
+    private void updateUsualLatency(long latencyNanos, long windowNanos) {
+        if (latencyNanos < usualLatencyNanos || windowNanos >= IDLE_WINDOW_NANOS) {
+            usualLatencyNanos = latencyNanos;
+        } else {
+            usualLatencyNanos += (long) ((double) (latencyNanos - usualLatencyNanos) * windowNanos / ADAPTATION_NANOS);
+        }
+    }
+
+    private double ratioAt(long latencyNanos) {
+        double toleratedNanos = (double) Math.max(TOLERATED_INCREASE_NANOS_MIN, usualLatencyNanos);
+        double excess = (latencyNanos - usualLatencyNanos) / toleratedNanos - 1;
+        return PAUSE_TO_WORK_RATIO_MAX * Math.max(0, Math.min(1, excess));
     }
 }

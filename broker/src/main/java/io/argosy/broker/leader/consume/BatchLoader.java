@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.BatchReader;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
@@ -21,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -47,15 +47,12 @@ public final class BatchLoader {
     private final LogIndexLruCache<LogEntry> entryCache = FetchDiskReader.newCache();
     private final Set<Reader> readers = ConcurrentHashMap.newKeySet();
 
-    /**
-     * @param newPool creates the thread pool with the given name
-     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
-     */
+    /** @param newPool creates the thread pool with the given name */
     public BatchLoader(
             ReplicatedState state,
             MessageLog log,
             Function<String, Executor> newPool,
-            DoubleSupplier cpuLoad,
+            CommitLatencyMeter commitLatency,
             BacklogRateLimiter limiter,
             MonotonicScheduler timers) {
         this.state = state;
@@ -66,7 +63,7 @@ public final class BatchLoader {
         diskWorkers = newPool.apply("disk");
         LongSupplier diskReaders =
                 () -> readers.stream().filter(reader -> reader.usesDisk).count();
-        throttle = new BacklogReadThrottle(cpuLoad, state.queues()::appendedCount, diskReaders, timers::nanoTime);
+        throttle = new BacklogReadThrottle(commitLatency, state.queues()::appendedCount, diskReaders, timers::nanoTime);
         state.queues().addAppendListener(waiters);
         state.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted && !readers.isEmpty()) {

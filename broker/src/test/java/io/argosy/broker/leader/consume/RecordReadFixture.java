@@ -16,6 +16,7 @@ import io.argosy.broker.api.RecordReader.OffsetResult;
 import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
 import io.argosy.broker.api.RecordReader.Target;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
@@ -101,7 +102,7 @@ final class RecordReadFixture {
                 leader.state,
                 leader.messageLog,
                 name -> name.equals("disk") ? diskTasks::add : tailTasks::add,
-                () -> -1,
+                new CommitLatencyMeter(),
                 backlogLimiter,
                 timers);
         var access = new TopicAccessChecker(leader.topics, (caller, action, resource, name) -> authorized);

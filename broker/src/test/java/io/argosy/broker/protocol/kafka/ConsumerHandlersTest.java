@@ -13,6 +13,7 @@ import io.argosy.broker.leader.consume.BacklogRateLimiter;
 import io.argosy.broker.leader.consume.BatchLoader;
 import io.argosy.broker.leader.consume.RecordReadService;
 import io.argosy.broker.leader.core.BackupFence;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
@@ -85,7 +86,7 @@ class ConsumerHandlersTest {
                 leader.state,
                 leader.messageLog,
                 name -> Runnable::run,
-                () -> -1,
+                new CommitLatencyMeter(),
                 new BacklogRateLimiter(() -> Instant.EPOCH, timers::nanoTime),
                 timers);
         var reader = new RecordReadService(

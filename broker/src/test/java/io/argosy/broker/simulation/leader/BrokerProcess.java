@@ -4,6 +4,7 @@ import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 
 import io.argosy.broker.leader.LeaderExecutors;
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -104,6 +105,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         "g1",
                         machine.id(),
                         log,
+                        new CommitLatencyMeter(),
                         new MessageLog(log::log),
                         state,
                         ALLOW_ALL,
