@@ -24,6 +24,11 @@ public final class MachineShares {
 
     private static final long DEFAULT_HEAP_MAX = 768L << 20;
 
+    private static final int READ_THREADS_MIN = 2;
+
+    /** A thread that reads from disk keeps about 2 MiB of direct buffers, whose limit is half of the heap. */
+    private static final long HEAP_BYTES_PER_READ_THREAD = 48L << 20;
+
     private MachineShares() {}
 
     /** Prints the MiB from which {@code scripts/jvm.sh} derives the heap. Takes the broker's arguments. */
@@ -39,6 +44,13 @@ public final class MachineShares {
         long share = configured > 0 ? configured : (machineBytes - MEMORY_MIN) / groups;
         long extraCache = Math.max(0, config.get(STATE_STORE_MEMORY) - BrokerConfig.Memory.DEFAULT.stateBytes());
         return Math.max(MEMORY_MIN, share - extraCache);
+    }
+
+    /** Returns the size of a pool of read threads: the replica's share of the cores, as far as its memory allows. */
+    static int readThreads(BrokerConfig config, int cores, long heapBytes) {
+        int replicas =
+                Math.max(config.placement().brokerGroupsInFile(), config.raft().replicasPerDisk());
+        return (int) Math.max(READ_THREADS_MIN, Math.min(cores / replicas, heapBytes / HEAP_BYTES_PER_READ_THREAD));
     }
 
     /** Returns the sums for this machine's replicas, or nothing if it has only one. */

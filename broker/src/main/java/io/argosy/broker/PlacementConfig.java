@@ -15,13 +15,26 @@ import java.util.regex.Pattern;
  * The settings that locate a broker, and that spread leaders over machines.
  *
  * @param balanceDelay empty if balancing is off
+ * @param brokerGroupsInFile the number of broker groups that the configuration file defines, and that divide a machine
  */
 public record PlacementConfig(
         Optional<String> machine,
         Optional<String> zone,
         Map<String, String> zones,
         Optional<Duration> balanceDelay,
-        KafkaReads kafkaReads) {
+        KafkaReads kafkaReads,
+        int brokerGroupsInFile) {
+
+    /** Creates the settings of a broker group that has its own file. */
+    public PlacementConfig(
+            Optional<String> machine,
+            Optional<String> zone,
+            Map<String, String> zones,
+            Optional<Duration> balanceDelay,
+            KafkaReads kafkaReads) {
+        this(machine, zone, zones, balanceDelay, kafkaReads, 1);
+    }
+
     /** The replicas that serve Kafka consumers, unless their zone decides. */
     public enum KafkaReads {
         LEADER,
@@ -72,7 +85,8 @@ public record PlacementConfig(
                 config.get(ZONE),
                 config.get(ZONES),
                 Optional.of(config.get(BALANCE_DELAY)).filter(delay -> config.get(BALANCE)),
-                config.get(KAFKA_READS));
+                config.get(KAFKA_READS),
+                Math.max(1, config.groups().size()));
     }
 
     /** Returns the placement of a replica that sets neither {@code machine} nor {@code zone}. */

@@ -139,8 +139,12 @@ final class ReplicaWiring {
         namespaces.watchSettings(state.settings());
         quotas = new UserQuotaRegistry(metrics.quotaMeter(), context.nanoClock);
         quotas.watchSettings(state.settings());
+        Runtime runtime = Runtime.getRuntime();
+        int readThreads = MachineShares.readThreads(config, runtime.availableProcessors(), runtime.maxMemory());
         loopFactory = lifecycle.add(
-                "loops", new ThreadedLoopFactory(context.self.toString(), context.nanoClock, context::onFatalError));
+                "loops",
+                new ThreadedLoopFactory(
+                        context.self.toString(), readThreads, context.nanoClock, context::onFatalError));
         timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + context.self, context.nanoClock));
     }
 

@@ -25,6 +25,7 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     private static final int WORKERS = 2;
 
     private final String threadNameSuffix;
+    private final int readThreads;
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final ExecutorService workers;
@@ -34,11 +35,13 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
      * Creates the factory and its worker pool.
      *
      * @param threadNameSuffix the suffix of the thread names
+     * @param readThreads the size of each pool that reads stored batches
      * @param onFatal stops the replica when an event loop dies, because the replica could then no longer serve requests
      *     as leader
      */
-    ThreadedLoopFactory(String threadNameSuffix, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
+    ThreadedLoopFactory(String threadNameSuffix, int readThreads, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
         this.threadNameSuffix = threadNameSuffix;
+        this.readThreads = readThreads;
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
         this.workers =
@@ -63,8 +66,8 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     @Override
     public Executor newReaderPool(String name) {
         ExecutorService pool = new ThreadPoolExecutor(
-                WORKERS,
-                WORKERS,
+                readThreads,
+                readThreads,
                 0,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),

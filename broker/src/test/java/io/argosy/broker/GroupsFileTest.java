@@ -47,6 +47,17 @@ final class GroupsFileTest {
     }
 
     @Test
+    void readThreadsFollowTheReplicasShareOfCoresAndMemory() {
+        BrokerConfig oneOfTwo = BrokerConfigKeys.configOf(load(FILE, "group=g1", "self=a"));
+        BrokerConfig oneOfFour = BrokerConfigKeys.configOf(load(FILE, "group=g1", "self=a", "raft.replicasPerDisk=4"));
+
+        assertThat(MachineShares.readThreads(oneOfTwo, 16, 768 << 20)).isEqualTo(8);
+        assertThat(MachineShares.readThreads(oneOfFour, 16, 768 << 20)).isEqualTo(4);
+        assertThat(MachineShares.readThreads(oneOfTwo, 16, 256 << 20)).isEqualTo(5);
+        assertThat(MachineShares.readThreads(oneOfTwo, 1, 768 << 20)).isEqualTo(2);
+    }
+
+    @Test
     void groupMustBeSelected() {
         assertThatThrownBy(() -> load(FILE)).hasMessageContaining("[g1, g2]: select one with --group=NAME");
         assertThatThrownBy(() -> load(FILE, "group=g3")).hasMessageContaining("[g1, g2], but not 'g3'");

@@ -53,7 +53,7 @@ public final class SingleNodeLeader implements AutoCloseable {
                         TopicDefaults.DEFAULT,
                         Duration.ofDays(7),
                         RetentionConfig.of(LogCapacity.fixed(1 << 20)),
-                        lifecycle.add("loops", new ThreadedLoopFactory("1", System::nanoTime, AssertionError::new)),
+                        lifecycle.add("loops", new ThreadedLoopFactory("1", 2, System::nanoTime, AssertionError::new)),
                         lifecycle.add("timers", new SystemTimeScheduler("timers", System::nanoTime)),
                         new ByteBudget(1 << 20, Integer.MAX_VALUE),
                         new LeaderMemoryBudget(1 << 20),
