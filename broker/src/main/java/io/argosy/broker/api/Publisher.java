@@ -38,8 +38,15 @@ public interface Publisher {
      *     nonzero value also selects the remoting protocol's rules for validating message attributes.
      * @param producerName the producer's name if the application chose the message IDs, and otherwise empty. Such IDs are
      *     deduplicated per user, name and topic, for the topic's deduplication window.
+     * @param combined whether each message was a separate send of a remoting producer. It then gets the result that it
+     *     would get alone. Otherwise, the messages of a remoting producer are a batch, which one invalid message fails.
      */
-    record SendRequest(List<ByteBuffer> messages, long senderId, QueueSelection queueSelection, String producerName) {}
+    record SendRequest(
+            List<ByteBuffer> messages,
+            long senderId,
+            QueueSelection queueSelection,
+            String producerName,
+            boolean combined) {}
 
     /**
      * The outcome of a send.

@@ -160,7 +160,12 @@ public final class BrokerMetrics implements ProtocolMetrics {
     public Map<String, LeaderOnlyRpcMethod> meteredDisk(Map<String, LeaderOnlyRpcMethod> calls) {
         Map<String, LeaderOnlyRpcMethod> metered = new HashMap<>(calls);
         metered.replaceAll((method, call) -> call.withHandler(new MeteredCall(
-                call.handler(), callLatency(method), reason -> countRejection(method, reason), delivered, nanoClock)));
+                method,
+                call.handler(),
+                callLatency(method),
+                reason -> countRejection(method, reason),
+                delivered,
+                nanoClock)));
         return metered;
     }
 

@@ -1,11 +1,15 @@
 package io.argosy.broker.metrics;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.protocol.rocketmq.DelegatingResponseSink;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.wire.protocol.CombinedSends;
 import io.argosy.wire.protocol.RangeDelivery;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
@@ -15,9 +19,10 @@ import java.util.function.LongSupplier;
 
 /**
  * Wraps an RPC handler to record its latency and count its error codes. It inspects only the first bytes of each
- * response.
+ * response. A call that combines sends counts once for each of them.
  */
 record MeteredCall(
+        String method,
         LeaderRpcHandler call,
         Timer latency,
         Consumer<String> onRejected,
@@ -35,7 +40,8 @@ record MeteredCall(
 
     @Override
     public void handle(CallContext context, ByteString request, ResponseSink sink) {
-        call.handle(context, request, new MeteredSink(sink, nanoClock.getAsLong()));
+        int requestCount = CombinedSends.requestCount(method, request);
+        call.handle(context, request, new MeteredSink(sink, requestCount, nanoClock.getAsLong()));
     }
 
     /** Returns the status code at the start of a response, or 0 if the response does not start with one. */
@@ -70,10 +76,12 @@ record MeteredCall(
 
     private final class MeteredSink extends DelegatingResponseSink {
 
+        private final int requestCount;
         private final long startNanos;
 
-        MeteredSink(ResponseSink sink, long startNanos) {
+        MeteredSink(ResponseSink sink, int requestCount, long startNanos) {
             super(sink);
+            this.requestCount = requestCount;
             this.startNanos = startNanos;
         }
 
@@ -82,16 +90,41 @@ record MeteredCall(
             int code = readStatusCode(response);
             if (code == 0) {
                 deliveredCounter.increment(RangeDelivery.messageCount(response));
-            } else if (code != Code.OK_VALUE && code != Code.MESSAGE_NOT_FOUND_VALUE) {
-                Code named = Code.forNumber(code);
-                onRejected.accept(named == null ? Integer.toString(code) : named.name());
+            } else if (code == Code.MULTIPLE_RESULTS_VALUE && requestCount > 1) {
+                countFailedSends(response);
+            } else {
+                countIfFailed(code, requestCount);
             }
             super.next(response);
         }
 
+        private void countFailedSends(ByteString response) {
+            try {
+                for (SendResultEntry result :
+                        SendMessageResponse.parseFrom(response).getEntriesList()) {
+                    countIfFailed(result.getStatus().getCodeValue(), 1);
+                }
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException("the response to a send cannot be parsed", e);
+            }
+        }
+
+        private void countIfFailed(int code, int requests) {
+            if (code == Code.OK_VALUE || code == Code.MESSAGE_NOT_FOUND_VALUE) {
+                return;
+            }
+            Code named = Code.forNumber(code);
+            for (int i = 0; i < requests; i++) {
+                onRejected.accept(named == null ? Integer.toString(code) : named.name());
+            }
+        }
+
         @Override
         public void complete() {
-            latency.record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
+            long tookNanos = nanoClock.getAsLong() - startNanos;
+            for (int i = 0; i < requestCount; i++) {
+                latency.record(tookNanos, TimeUnit.NANOSECONDS);
+            }
             super.complete();
         }
     }

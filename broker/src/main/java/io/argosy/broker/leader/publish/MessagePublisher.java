@@ -76,6 +76,20 @@ public final class MessagePublisher implements Publisher {
         new SendOperation(context, request, completion).start();
     }
 
+    private void sendSeparately(CallContext context, SendRequest request, Completion<SendResult> completion) {
+        List<ByteBuffer> messages = request.messages();
+        SeparateSendResults results = new SeparateSendResults(messages.size(), completion);
+        for (int i = 0; i < messages.size(); i++) {
+            SendRequest single = new SendRequest(
+                    List.of(messages.get(i)),
+                    request.senderId(),
+                    request.queueSelection(),
+                    request.producerName(),
+                    false);
+            send(context, single, results.completionOf(i));
+        }
+    }
+
     /**
      * One send request in progress, which may be split over several Raft log entries. Only one thread at a time writes
      * this object's fields. The atomic counter of unfinished log entries makes those writes visible to the thread that
@@ -103,6 +117,7 @@ public final class MessagePublisher implements Publisher {
         private final AtomicInteger outstandingCount = new AtomicInteger();
         private volatile boolean notLeader;
         private volatile boolean outcomeUnknown;
+        private volatile boolean hasCommittedEntry;
 
         SendOperation(CallContext context, SendRequest request, Completion<SendResult> completion) {
             this.context = context;
@@ -114,7 +129,9 @@ public final class MessagePublisher implements Publisher {
 
         void start() {
             Optional<BrokerError> rejection = readRequest().or(this::checkChosenIds);
-            if (rejection.isPresent()) {
+            if (request.combined()) {
+                publishCombined(rejection.isEmpty());
+            } else if (rejection.isPresent()) {
                 completion.reject(rejection.get());
             } else if (allRejected()) {
                 respond();
@@ -189,6 +206,20 @@ public final class MessagePublisher implements Publisher {
             });
         }
 
+        /**
+         * Publishes the messages together if they are well-formed and their topic accepts messages. Otherwise, one message
+         * could decide the result of another: for example, it selects the type of a new topic, or is not a tombstone.
+         */
+        private void publishCombined(boolean wellFormed) {
+            Optional<TopicView> topic = wellFormed ? topics.writableTopic(context, topicName) : Optional.empty();
+            if (topic.isPresent()) {
+                outstandingCount.set(1);
+                publishTo(topic.get());
+            } else {
+                sendSeparately(context, request, completion);
+            }
+        }
+
         private boolean hasOnlyTombstones() {
             return messages.stream().allMatch(message -> message.isRejected() || message.isTombstone());
         }
@@ -222,7 +253,7 @@ public final class MessagePublisher implements Publisher {
                                     .or(() -> delayedMessageAdmission.checkBudget(topic))));
                 }
             }
-            if (senderId != 0 && messages.size() > 1) {
+            if (senderId != 0 && messages.size() > 1 && !request.combined()) {
                 checkRemotingBatch(topic).ifPresent(rejection -> reject(messages, rejection));
             }
             if (allRejected()) {
@@ -358,7 +389,7 @@ public final class MessagePublisher implements Publisher {
         private QueueBatch batchFor(IncomingMessage message, List<QueueBatch> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {
                 QueueBatch part = parts.get(i);
-                if (part.accepts(message)) {
+                if (part.accepts(message) && (!request.combined() || part.batchingKey() == batchingKey(message))) {
                     if (part.hasRoomFor(message)) {
                         return part;
                     }
@@ -375,6 +406,7 @@ public final class MessagePublisher implements Publisher {
                     new BatchQueueKey(context.uniqueClientKey(), topic.topicId(), part.queueId, part.batchingKey());
             RequestPart requestPart = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
                 if (outcome instanceof Outcome.Done<PublishOutcome> done) {
+                    hasCommittedEntry = true;
                     onCommitted(part, topic, done.result(), first);
                 } else {
                     failMessages(outcome, part.messages);
@@ -482,7 +514,7 @@ public final class MessagePublisher implements Publisher {
             if (outstandingCount.decrementAndGet() > 0) {
                 return;
             }
-            if (outcomeUnknown) {
+            if (outcomeUnknown || (notLeader && hasCommittedEntry)) {
                 completion.outcomeUnknown();
             } else if (notLeader) {
                 completion.notLeader();
@@ -536,10 +568,13 @@ public final class MessagePublisher implements Publisher {
          * are close enough to be stored in one record of the state store.
          */
         long batchingKey() {
-            return messages.get(0)
-                    .condition
-                    .map(condition -> condition.code() / PendingMessageTable.DUE_TIME_SPREAD_LIMIT_MILLIS)
-                    .orElse(-1L);
+            return MessagePublisher.batchingKey(messages.get(0));
         }
+    }
+
+    private static long batchingKey(IncomingMessage message) {
+        return message.condition.isPresent()
+                ? message.condition.get().code() / PendingMessageTable.DUE_TIME_SPREAD_LIMIT_MILLIS
+                : -1;
     }
 }

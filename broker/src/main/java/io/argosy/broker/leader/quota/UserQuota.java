@@ -265,7 +265,14 @@ public final class UserQuota {
 
     /** Counts a request that the quota has rejected, and returns its error. */
     public BrokerError reject(Quota quota) {
-        countersOf(quota).onRejected().run();
+        return reject(quota, 1);
+    }
+
+    /** Like {@link #reject(Quota)}, for a call that may combine several requests. */
+    public BrokerError reject(Quota quota, int requestCount) {
+        for (int i = 0; i < requestCount; i++) {
+            countersOf(quota).onRejected().run();
+        }
         return new BrokerError(
                 ErrorCode.TOO_MANY_REQUESTS,
                 "user '" + user + "' " + Quota.EXCEEDED_TEXT + " " + quota.formatLimit(limits.getOrDefault(quota, 0L))

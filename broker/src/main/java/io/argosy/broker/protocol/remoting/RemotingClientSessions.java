@@ -101,6 +101,7 @@ final class RemotingClientSessions implements RemotingClientState {
     final LongSupplier nanoClock;
     private final long connectedNanos;
     final PullRedirectDelay pullRedirectDelay = new PullRedirectDelay();
+    final SendCombiner sendCombiner;
     volatile long lastSendNanos;
 
     private final int replicaId;
@@ -134,6 +135,7 @@ final class RemotingClientSessions implements RemotingClientState {
         this.adminQueries = adminQueries;
         this.clock = clock;
         this.nanoClock = nanoClock;
+        this.sendCombiner = new SendCombiner(connection, nanoClock);
         this.connectedNanos = nanoClock.getAsLong();
     }
 
@@ -408,6 +410,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     @Override
     public void close() {
+        sendCombiner.startPendingCalls();
         endSessions();
         clients.remove(identity, this);
     }

@@ -13,6 +13,7 @@ import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.Quota;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.name.ResourceNames;
 import java.util.List;
@@ -24,6 +25,9 @@ public final class RemotingSendAdmission implements SendAdmission {
 
     /** The client's send timeout. The leader never delays a send for longer to enforce a quota. */
     private static final long SEND_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+
+    /** A quota admits or delays a whole call, so a call holds at most the sends that the quota allows in 10 ms. */
+    private static final int CALLS_PER_QUOTA_SECOND = 100;
 
     private final ClientAuthorizer authorizer;
     private final UserQuotaRegistry quotas;
@@ -63,6 +67,25 @@ public final class RemotingSendAdmission implements SendAdmission {
             }
         }
         return quotaOf(user).flatMap(quota -> quotaError(quota));
+    }
+
+    @Override
+    public CombiningLimits combiningLimits(String user) {
+        if (!features.isOn(Feature.COMBINED_SENDS)) {
+            return CombiningLimits.NONE;
+        }
+        Optional<UserQuota> quota = quotaOf(user);
+        if (quota.isEmpty()) {
+            return CombiningLimits.MAX;
+        }
+        return new CombiningLimits(
+                (int) shareOfCall(quota.get().limit(Quota.MESSAGES_IN), CombiningLimits.MAX.sends()),
+                shareOfCall(quota.get().limit(Quota.BYTES_IN), CombiningLimits.MAX.bytes()));
+    }
+
+    /** @param limitPerSecond 0 if there is no limit */
+    private static long shareOfCall(long limitPerSecond, long max) {
+        return limitPerSecond == 0 ? max : Math.min(max, limitPerSecond / CALLS_PER_QUOTA_SECOND);
     }
 
     /** Charges the quota or returns an error. Each replica does this itself, because replies bypass the leader. */

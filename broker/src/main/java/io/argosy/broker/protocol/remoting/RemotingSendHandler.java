@@ -11,6 +11,7 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.protocol.remoting.SendAdmission.CombiningLimits;
 import io.argosy.server.listener.DecompressionRateLimiter;
 import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.server.remoting.RemotingProperties;
@@ -143,8 +144,12 @@ final class RemotingSendHandler {
         // Copy the queue ID, so that the callback holds no reference to the parsed messages. They would otherwise stay
         // in memory without counting toward the memory limit, which covers only the serialized request.
         int sentQueueId = sent.queueId();
-        new RemotingApiCall(request, RemotingClientSessions.producerSessionKey(group), timeout)
-                .invoke(BrokerApi::send, send, result -> respond(request, topic, sentQueueId, result.messages()));
+        Consumer<List<MessageResult>> onResults = results -> respond(request, topic, sentQueueId, results);
+        RemotingClientSessions.of(request)
+                .sendCombiner
+                .add(
+                        new SendCombiner.Send(request, group, topic, fullTopic, timeout, send, onResults),
+                        batch ? CombiningLimits.NONE : admission.combiningLimits(request.user));
     }
 
     /**

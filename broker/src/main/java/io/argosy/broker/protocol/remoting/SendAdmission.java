@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import io.argosy.broker.api.BrokerError;
+import io.argosy.wire.protocol.CombinedSends;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,6 +16,18 @@ public interface SendAdmission {
      * @param topic the full name of the topic
      */
     Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic);
+
+    /** The most single sends, and the most bytes of their messages, that may share one call of the broker API. */
+    record CombiningLimits(int sends, long bytes) {
+        static final CombiningLimits NONE = new CombiningLimits(1, 0);
+        static final CombiningLimits MAX = new CombiningLimits(CombinedSends.SENDS_MAX, 256 << 10);
+
+        boolean areReachedBy(int sendCount, long sendBytes) {
+            return sendCount >= sends || sendBytes >= bytes;
+        }
+    }
+
+    CombiningLimits combiningLimits(String user);
 
     /** Charges a request-reply response to its sender's quotas, or returns why it is rejected. */
     Optional<BrokerError> chargeReplyToQuota(String user, int bytes);

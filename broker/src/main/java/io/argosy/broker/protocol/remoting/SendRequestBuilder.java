@@ -48,6 +48,6 @@ final class SendRequestBuilder {
 
     /** {@code sender} is the deduplication ID from {@link DedupSenderIdAllocator}. */
     SendRequest build(long sender) {
-        return new SendRequest(encodedMessages, sender, QueueSelection.PRODUCER, "");
+        return new SendRequest(encodedMessages, sender, QueueSelection.PRODUCER, "", false);
     }
 }

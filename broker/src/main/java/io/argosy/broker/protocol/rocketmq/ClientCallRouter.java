@@ -99,7 +99,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         }
         Optional<UserQuota> quota = services.quotas().quotaOf(() -> identity);
         if (quota.isPresent() && !quota.get().admitsConnection(connection, call.headers(), services.routes())) {
-            BrokerError rejection = quota.get().reject(Quota.CONNECTIONS);
+            BrokerError rejection = quota.get().reject(Quota.CONNECTIONS, call.requestCount());
             // Delay the rejection, because some clients retry immediately.
             timers().schedule(
                             UserQuotaRegistry.REJECT_DELAY_NANOS,

@@ -23,7 +23,6 @@ import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.broker.api.GroupMembershipApi.WatchResult;
-import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.broker.api.Publisher.SendResult;
 import io.argosy.broker.api.PullByOffsetApi.PullMode;
@@ -31,7 +30,6 @@ import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.core.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.remoting.BrokerApi;
 import io.argosy.broker.state.message.DeliveryMetadata;
@@ -49,14 +47,10 @@ import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.QueryOffsetPolicy;
 import io.argosy.proto.v2.QueryOffsetRequest;
-import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SendMessageResponse;
-import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
@@ -64,7 +58,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -93,44 +86,12 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
 
     @Override
     public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
-        // The messages are already serialized. Adding them as unknown protobuf fields, under the field number of
-        // SendMessageRequest.messages, produces a valid request without parsing any message.
-        Field.Builder messages = Field.newBuilder();
-        request.messages().forEach(message -> messages.addLengthDelimited(UnsafeByteOperations.unsafeWrap(message)));
-        UnknownFieldSet fields = remotingExtensionField(Field.newBuilder().addFixed64(request.senderId()))
-                .addField(SendMessageRequest.MESSAGES_FIELD_NUMBER, messages.build())
-                .build();
-        originalRequest.callGrpcMethod(
+        originalRequest.startInProcessStreamingCall(
                 MessagingServiceGrpc.getSendMessageMethod(),
                 context.clientId(),
-                fields,
+                RemotingSendCodec.encode(request),
                 timeout(context),
-                response -> onSendResponse(response, completion));
-    }
-
-    private static void onSendResponse(SendMessageResponse response, Completion<SendResult> completion) {
-        List<MessageResult> results = new ArrayList<>(response.getEntriesCount());
-        for (SendResultEntry entry : response.getEntriesList()) {
-            // The location of a stored message has two values: the queue ID, and the number that stands for the topic
-            // in message IDs. Leaders of older versions omit the second value or both.
-            List<Long> location = entry.getUnknownFields()
-                    .getField(REMOTING_EXTENSION_FIELD_NUMBER)
-                    .getVarintList();
-            results.add(new MessageResult(
-                    entry.getMessageIdBytes().asReadOnlyByteBuffer(),
-                    ErrorStatusMapper.toBrokerError(entry.getStatus()),
-                    location.isEmpty() ? UNKNOWN_QUEUE : location.get(0).intValue(),
-                    entry.getOffset(),
-                    location.size() < 2
-                            ? OffsetIdTopicNumbers.UNKNOWN
-                            : location.get(1).intValue(),
-                    Optional.of(entry.getTransactionId()).filter(id -> !id.equals(entry.getMessageId())),
-                    Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty()),
-                    NamedProducerFields.isDuplicate(entry)));
-        }
-        // If the leader rejected the whole request, there are no per-message results, so report the overall status.
-        completeWithStatus(
-                completion, results.isEmpty() ? response.getStatus() : Statuses.OK, new SendResult(results, 0));
+                responses -> RemotingSendCodec.decode(responses.get(0), completion));
     }
 
     @Override

@@ -25,6 +25,7 @@ import io.argosy.wire.grpc.EventLoops;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.protocol.ClientBehavior;
 import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.protocol.CombinedSends;
 import io.argosy.wire.protocol.KnownClient;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -325,8 +326,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 // Check the client's identity again, because followers of older versions forward unauthenticated calls.
                 Optional<BrokerError> identityError = services.authorizer().identityError(identity);
                 if (identityError.isPresent()) {
-                    limits.countRejectedSend(
-                            request.getMethod(), identityError.get().code().name());
+                    countRejection(request, identityError.get().code().name());
                     sink.reject(identityError.get());
                     return;
                 }
@@ -335,7 +335,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 }
             }
             if (sink.requestBytes == 0) {
-                limits.countRejectedSend(request.getMethod(), Code.TOO_MANY_REQUESTS.name());
+                countRejection(request, Code.TOO_MANY_REQUESTS.name());
                 sink.failWithStatus(
                         Code.TOO_MANY_REQUESTS,
                         "the leader's memory for client requests is exhausted, nothing was done; try again");
@@ -355,9 +355,14 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 called.handler().handle(context, request.getRequest(), sink);
             } catch (RuntimeException e) {
                 log.error("leader request failed method={} clientId={}", request.getMethod(), caller.getClientId(), e);
-                limits.countRejectedSend(request.getMethod(), Code.INTERNAL_ERROR.name());
+                countRejection(request, Code.INTERNAL_ERROR.name());
                 sink.failWithStatus(Code.INTERNAL_ERROR, "see the server's log");
             }
+        }
+
+        private void countRejection(RelayRequest request, String reason) {
+            String method = request.getMethod();
+            limits.countRejectedSends(method, reason, CombinedSends.requestCount(method, request.getRequest()));
         }
 
         /** The client counts as disconnected when this stream ends, which lives as long as the client's connection. */

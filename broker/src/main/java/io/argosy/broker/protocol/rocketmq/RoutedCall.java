@@ -127,7 +127,7 @@ final class RoutedCall {
             return false;
         }
         sendPermit = router.sendLimiter(context.identity().user())
-                .tryAcquire(request().size(), call.deadlineNanos(), arrivalNanos);
+                .tryAcquire(call.requestCount(), request().size(), call.deadlineNanos(), arrivalNanos);
         return sendPermit.isPresent();
     }
 

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.wire.protocol.CombinedSends;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -97,11 +98,12 @@ public final class RpcQuotaThrottler {
     private void throttleSend(
             UserQuota quota, LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
         long nowNanos = timers.nanoTime();
+        int sendCount = CombinedSends.sendCount(request);
         Optional<Exhaustion> usedUp = quota.exhaustedQuota(TrafficDirection.IN, nowNanos);
         if (usedUp.isPresent()
                 && (usedUp.get().waitNanos() > delayMaxNanos(context, nowNanos)
                         || !quota.tryReserveThrottledBytes(request.size(), throttledBytesPerUserMax))) {
-            sink.reject(quota.reject(usedUp.get().quota()));
+            sink.reject(quota.reject(usedUp.get().quota(), sendCount));
             return;
         }
         // Charge the quota before delaying the call, so that the user's next call is delayed longer and the calls keep
@@ -111,7 +113,9 @@ public final class RpcQuotaThrottler {
             call.handle(context, request, sink);
             return;
         }
-        quota.countThrottled(usedUp.get().quota());
+        for (int i = 0; i < sendCount; i++) {
+            quota.countThrottled(usedUp.get().quota());
+        }
         timers.schedule(usedUp.get().waitNanos(), () -> {
             quota.releaseThrottledBytes(request.size());
             handle(call, context, request, sink);

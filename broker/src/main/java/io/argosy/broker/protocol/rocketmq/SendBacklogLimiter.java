@@ -57,12 +57,12 @@ final class SendBacklogLimiter {
         }
     }
 
-    /** Admits a send, or returns empty if it must be rejected. */
-    synchronized Optional<Permit> tryAcquire(int sizeBytes, long deadlineNanos, long nowNanos) {
+    /** Admits the sends of one call, or returns empty if they must be rejected. */
+    synchronized Optional<Permit> tryAcquire(int sendCount, int sizeBytes, long deadlineNanos, long nowNanos) {
         if (rejects(deadlineNanos - nowNanos, nowNanos)) {
             return Optional.empty();
         }
-        Permit permit = new Permit(Math.max(COST_MIN, Math.min(COST_MAX, sizeBytes)), nowNanos);
+        Permit permit = new Permit(sendCount * Math.max(COST_MIN, Math.min(COST_MAX, sizeBytes / sendCount)), nowNanos);
         costInFlight += permit.cost;
         return Optional.of(permit);
     }

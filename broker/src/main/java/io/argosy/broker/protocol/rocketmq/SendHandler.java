@@ -11,6 +11,7 @@ import io.argosy.broker.api.Publisher.QueueSelection;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.wire.protocol.ClientBehavior;
+import io.argosy.wire.protocol.CombinedSends;
 import io.argosy.wire.protocol.NamedProducerFields;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -69,7 +70,8 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
                 }
             }
         }
-        return new SendRequest(messages, senderId, queueSelection(context, senderId), producerName);
+        boolean combined = messages.size() > 1 && CombinedSends.sendCount(request) == messages.size();
+        return new SendRequest(messages, senderId, queueSelection(context, senderId), producerName, combined);
     }
 
     /** Protobuf encodes "queue 0" and "no queue chosen" identically, so the kind of client decides. */

@@ -247,7 +247,9 @@ public enum Feature {
     /** A participant can ask the coordinator to abort a Kafka transaction. An older coordinator would reject the request. */
     ABORT_REQUESTS(23, "a Kafka transaction across broker groups is aborted when its records must be deleted"),
     /** A full storage replaces acknowledged and aborted messages by gaps, and keeps the unread messages between them. */
-    FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one");
+    FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one"),
+    /** A replica passes several sends of a remoting client in one request. An older leader would treat them as a batch. */
+    COMBINED_SENDS(23, "single sends of remoting clients share requests to the leader");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

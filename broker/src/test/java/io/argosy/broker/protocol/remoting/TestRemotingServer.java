@@ -92,6 +92,11 @@ final class TestRemotingServer implements AutoCloseable {
             }
 
             @Override
+            public CombiningLimits combiningLimits(String user) {
+                return CombiningLimits.MAX;
+            }
+
+            @Override
             public Optional<BrokerError> chargeReplyToQuota(String user, int bytes) {
                 return Optional.empty();
             }

@@ -50,6 +50,16 @@ final class SendBacklogLimiterTest {
     }
 
     @Test
+    void combinedSendsCountLikeSingleOnes() {
+        var slow = limiter.tryAcquire(1, 100, TIMEOUT_NANOS, 0).orElseThrow();
+        assertThat(limiter.tryAcquire(256, 25_600, TIMEOUT_NANOS, 0)).isPresent();
+
+        slow.release(true, TimeUnit.SECONDS.toNanos(1));
+
+        assertThat(limiter.rejects(TIMEOUT_NANOS, TimeUnit.SECONDS.toNanos(2))).isTrue();
+    }
+
+    @Test
     void burstOfRetriesAfterAQuietSecondIsLimited() {
         run(5, 3_000, 1_000);
         run(2, 300, 1_000);
@@ -118,7 +128,7 @@ final class SendBacklogLimiterTest {
         for (int tick = 0; tick < rounds * ticksPerRound; tick++) {
             long deadlineNanos = nowNanos + TIMEOUT_NANOS;
             for (int i = 0; i < offeredPerSecond / TICKS_PER_SECOND; i++) {
-                limiter.tryAcquire(1_024, deadlineNanos, nowNanos)
+                limiter.tryAcquire(1, 1_024, deadlineNanos, nowNanos)
                         .ifPresentOrElse(permit -> inFlight.add(new Send(permit, deadlineNanos)), () -> rejected++);
             }
             nowNanos += TimeUnit.SECONDS.toNanos(1) / TICKS_PER_SECOND;

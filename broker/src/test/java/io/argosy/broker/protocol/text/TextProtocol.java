@@ -66,7 +66,7 @@ public record TextProtocol(BrokerServices services) implements ClientProtocol {
         message.getTopicBuilder().setName(QUEUE.topic());
         message.getSystemPropertiesBuilder().setMessageId(UUID.randomUUID().toString());
         var messages = List.of(message.build().toByteString().asReadOnlyByteBuffer());
-        var request = new Publisher.SendRequest(messages, 0, Publisher.QueueSelection.PRODUCER, "");
+        var request = new Publisher.SendRequest(messages, 0, Publisher.QueueSelection.PRODUCER, "", false);
         services.api().publisher().send(anonymousCaller(), request, new Completion<>() {
             @Override
             public void complete(Publisher.SendResult result) {

@@ -162,8 +162,15 @@ public final class ClientLimits {
 
     /** Counts a send that was rejected outside the leader's handler, which counts only its own rejections. */
     public void countRejectedSend(String method, String reason) {
+        countRejectedSends(method, reason, 1);
+    }
+
+    /** Like {@link #countRejectedSend}, for a call that may combine several sends. */
+    public void countRejectedSends(String method, String reason, int count) {
         if (method.equals("SendMessage") || method.equals("SendTogether")) {
-            rejectedSendCounter.accept(method, reason);
+            for (int i = 0; i < count; i++) {
+                rejectedSendCounter.accept(method, reason);
+            }
         }
     }
 

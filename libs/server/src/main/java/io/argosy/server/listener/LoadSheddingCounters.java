@@ -19,8 +19,8 @@ public final class LoadSheddingCounters {
         droppedRequests.increment();
     }
 
-    void countRejectedSend() {
-        rejectedSends.increment();
+    void countRejectedSends(int count) {
+        rejectedSends.add(count);
     }
 
     public long droppedRequests() {

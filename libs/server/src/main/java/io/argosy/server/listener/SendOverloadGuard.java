@@ -23,9 +23,10 @@ public final class SendOverloadGuard {
         return waited > Math.max(0, timeout / 2);
     }
 
-    /** Counts a send that a handler has rejected. Later sends are checked before they are decoded, which is cheaper. */
-    public void onRejected(long sendTimeoutNanos, LongSupplier nanoClock, LongPredicate tooManyInFlight) {
-        connection.limits().loadShedding().countRejectedSend();
+    /** Counts the sends of a call that a handler has rejected. Later sends are checked before they are decoded, which is cheaper. */
+    public void onRejected(
+            int sendCount, long sendTimeoutNanos, LongSupplier nanoClock, LongPredicate tooManyInFlight) {
+        connection.limits().loadShedding().countRejectedSends(sendCount);
         long timeoutNanos = Math.max(sendTimeoutNanos, TIMEOUT_NANOS_MIN);
         boolean grpc = connection.isGrpc();
         overloaded = () -> {
@@ -42,7 +43,7 @@ public final class SendOverloadGuard {
     public boolean tryAdmit(long ageMillis, long timeoutMillis) {
         boolean rejected = isTooLate(ageMillis, timeoutMillis) || (!connection.isShared() && overloaded.getAsBoolean());
         if (rejected) {
-            connection.limits().loadShedding().countRejectedSend();
+            connection.limits().loadShedding().countRejectedSends(1);
         }
         return !rejected;
     }

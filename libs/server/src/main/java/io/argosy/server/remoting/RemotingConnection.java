@@ -166,6 +166,11 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
         context().channel().config().setOption(ChannelOption.SO_LINGER, seconds);
     }
 
+    /** Runs the action on the connection's thread, after that thread has handled its current input. */
+    public void execute(Runnable action) {
+        context().executor().execute(action);
+    }
+
     public void schedule(long nanos, Runnable action) {
         var unused = context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
     }

@@ -132,6 +132,10 @@ public record RemotingFrame(
         return KnownClient.ofRemoting(ClientLanguageCodes.nameOf(language), ClientLanguageCodes.versionName(version));
     }
 
+    public boolean hasSameClientLibrary(RemotingFrame other) {
+        return language == other.language && version == other.version;
+    }
+
     /** Extracts the header length from the second 32-bit word of a frame. */
     public static int headerBytes(int headerLengthWord) {
         return headerLengthWord & HEADER_LENGTH_MASK;

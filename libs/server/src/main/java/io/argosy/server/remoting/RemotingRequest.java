@@ -91,6 +91,9 @@ public final class RemotingRequest {
     /** Whether an in-process gRPC call has responded. The metrics have then counted its rejection already. */
     private volatile boolean inProcessGrpcCallResponded;
 
+    /** The other requests that this request's in-process calls serve. */
+    private volatile List<RemotingRequest> requestsSharingCalls = List.of();
+
     private volatile boolean cancelled;
     private volatile Runnable cancelAction = () -> {};
 
@@ -276,6 +279,17 @@ public final class RemotingRequest {
     /** Fails this request because one of its in-process calls returned no usable response. */
     public void fail(String reason) {
         failureHandler.accept(reason);
+        requestsSharingCalls.forEach(other -> other.fail(reason));
+    }
+
+    /** Declares that this request's in-process calls also serve the other requests, which then fail with it. */
+    public void shareCallsWith(List<RemotingRequest> others) {
+        requestsSharingCalls = others;
+    }
+
+    private void deny(String reason) {
+        (isAnswered() ? failureHandler : onDenied).accept(reason);
+        requestsSharingCalls.forEach(other -> other.deny(reason));
     }
 
     /**
@@ -342,6 +356,16 @@ public final class RemotingRequest {
             MessageLite message,
             Duration timeout,
             Consumer<List<ByteString>> answered) {
+        startInProcessStreamingCall(method, clientId, message.toByteString(), timeout, answered);
+    }
+
+    /** Makes an in-process gRPC call whose request is already serialized. */
+    public void startInProcessStreamingCall(
+            MethodDescriptor<?, ?> method,
+            String clientId,
+            ByteString message,
+            Duration timeout,
+            Consumer<List<ByteString>> answered) {
         List<ByteString> messages = new ArrayList<>(2);
         InProcessServerCall[] call = new InProcessServerCall[1];
         InProcessServerCall started = connection.newCall(method, new InProcessServerCall.ResponseListener() {
@@ -354,14 +378,16 @@ public final class RemotingRequest {
             public void onEnd(io.grpc.Status status) {
                 connection.calls.remove(call[0]);
                 inProcessGrpcCallResponded = status.getCode() != io.grpc.Status.Code.DEADLINE_EXCEEDED;
+                for (RemotingRequest other : requestsSharingCalls) {
+                    other.inProcessGrpcCallResponded = inProcessGrpcCallResponded;
+                }
                 String reason = String.valueOf(status.getDescription());
                 switch (status.getCode()) {
                     case OK -> {
                         whenResponseWritten(call[0]::onResponsesRead);
                         runOrFail(() -> answered.accept(messages));
                     }
-                    case PERMISSION_DENIED, UNAUTHENTICATED ->
-                        (isAnswered() ? failureHandler : onDenied).accept(reason);
+                    case PERMISSION_DENIED, UNAUTHENTICATED -> deny(reason);
                     case DEADLINE_EXCEEDED -> fail("no leader responded in time");
                     default -> fail(reason);
                 }
@@ -371,7 +397,7 @@ public final class RemotingRequest {
 
         connection.calls.add(started);
         started.start(grpcHeaders(clientId), timeout.toNanos());
-        started.send(message.toByteString());
+        started.send(message);
         started.halfClose();
         onCancel(() -> started.cancel(io.grpc.Status.CANCELLED));
     }

@@ -198,6 +198,7 @@ public final class ClientGrpcServiceFactory {
         @Override
         public void onMessage(ByteString message) {
             messageCount++;
+            call.readRequestCount(message);
             request = call.reserveDecompressedBytes(message.size()) ? message : ByteString.EMPTY;
         }
 

@@ -14,6 +14,7 @@ import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.protocol.CombinedSends;
 import io.argosy.wire.protocol.RequestNamespaceResolver;
 import io.argosy.wire.protocol.RequestNamespaceResolver.Qualified;
 import io.argosy.wire.protocol.Statuses;
@@ -66,6 +67,7 @@ public final class IncomingCall implements RequestSizeListener {
     private ByteString request = ByteString.EMPTY;
     private String namespace = "";
     private long backlogWaitNanos;
+    private volatile int requestCount = 1;
     /**
      * The action that cancels the time limit for receiving this call's request, or empty if no such limit was set. Used
      * only on the connection's thread.
@@ -147,6 +149,15 @@ public final class IncomingCall implements RequestSizeListener {
     /** Returns whether the request may have waited for an overloaded network thread for over half of its timeout. */
     public boolean isDelayedByBacklog() {
         return SendOverloadGuard.isTooLate(backlogWaitNanos, deadline.timeoutNanos());
+    }
+
+    /** Returns how many requests of the client this call stands for; see {@link CombinedSends}. */
+    public int requestCount() {
+        return requestCount;
+    }
+
+    void readRequestCount(ByteString message) {
+        requestCount = CombinedSends.requestCount(method.bareName(), message);
     }
 
     void setBacklogWaitNanos(long nanos) {
@@ -394,7 +405,9 @@ public final class IncomingCall implements RequestSizeListener {
      * @param tooManyInFlight tells whether the user's sends in flight leave no room for one with the given timeout
      */
     public void rejectOverloaded(LongPredicate tooManyInFlight) {
-        connection.overloadGuard().onRejected(deadline.timeoutNanos(), deadline.nanoClock(), tooManyInFlight);
+        connection
+                .overloadGuard()
+                .onRejected(requestCount, deadline.timeoutNanos(), deadline.nanoClock(), tooManyInFlight);
         reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);
     }
 
@@ -423,7 +436,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     private void countRejection(String reason) {
         if (!hasEnded()) {
-            connection.limits().countRejectedSend(method.bareName(), reason);
+            connection.limits().countRejectedSends(method.bareName(), reason, requestCount);
         }
     }
 

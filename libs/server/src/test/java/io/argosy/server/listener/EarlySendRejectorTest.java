@@ -48,7 +48,7 @@ final class EarlySendRejectorTest {
                 () -> 0);
         client = connect();
         assertThat(send(client, 1).getCode()).isEqualTo(Code.OK);
-        handledCalls.get(0).overloadGuard().onRejected(0, () -> 0, timeoutNanos -> overloaded);
+        handledCalls.get(0).overloadGuard().onRejected(1, 0, () -> 0, timeoutNanos -> overloaded);
     }
 
     @AfterEach
