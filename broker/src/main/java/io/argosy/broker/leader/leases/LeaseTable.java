@@ -575,13 +575,18 @@ public final class LeaseTable {
             } else {
                 remove(range);
             }
-            if (range.lease.receiptNonce() == handle.nonce()) {
-                consumerCrashTracker.onNotHeld(range.lease.clientId(), acked);
-            }
-            consumerCrashTracker.onAckOrNack(range.lease.clientId(), range);
+            reportAckToCrashTracker(handle, range, acked);
             next = queue.firstDelivery(range.endOffset(), end);
         }
         ackOrSkip(queue, new ProgressChange.Acked(first, count));
+    }
+
+    /** Call it after the messages have left the consumer's count. */
+    private void reportAckToCrashTracker(ReceiptHandle handle, UnackedRange range, int messages) {
+        if (range.lease.receiptNonce() == handle.nonce()) {
+            consumerCrashTracker.onNotHeld(range.lease.clientId(), messages);
+        }
+        consumerCrashTracker.onAckOrNack(range.lease.clientId(), range);
     }
 
     /** Reports a negative acknowledgement to the backoff. The caller must then call {@link #changeVisibility}. */
@@ -716,7 +721,9 @@ public final class LeaseTable {
         QueueDeliveryState queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(lowestValidReceiptHandleNonce, queue.progress.minValidReceiptNonce())) {
             backoff.onSuccess();
+            List<UnackedRange> acked = index.rangesWithin(queue, handle.offset(), handle.offset() + 1);
             onDlqMoveCompleted(handle.queueId(), handle.offset());
+            acked.forEach(range -> reportAckToCrashTracker(handle, range, 1));
         }
     }
 

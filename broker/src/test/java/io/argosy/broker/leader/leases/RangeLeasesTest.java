@@ -104,6 +104,19 @@ class RangeLeasesTest extends SubscriptionFixture {
     }
 
     @Test
+    void poisonSuspectThatAnAtomicSendAcknowledgesLetsTheNextOneBeDelivered() {
+        leases.expire(LEASE_END_MILLIS);
+        receive(2);
+        leases.expire(LEASE_END_MILLIS);
+        assertThat(receive(3).messageCount()).isOne();
+        assertThat(receive(4).isEmpty()).isTrue();
+
+        leases.markAcked(handle(0, 3));
+
+        assertThat(receive(5).messageCount()).isOne();
+    }
+
+    @Test
     void deliveryThatReachesTheInFlightLimitIsUrgent() {
         subscription.onAppended(0, 2L * ConsumeConfig.DEFAULT.leasesMax(), queueId -> 0);
         LeasedBatch last = receive(2);
