@@ -250,6 +250,11 @@ final class SpaceObserver {
                 .filter(extent -> nameOf(extent.topicId()).equals(SpaceWorkload.TABLE));
     }
 
+    /** Call it for an outage that is too short for {@link #checkProgress} to see. */
+    void onMajorityDown() {
+        checker().allowDelay(RECOVERY_MILLIS);
+    }
+
     /** Requires progress while a majority of replicas is reachable and has free space. */
     void checkProgress() {
         long healthyCount = simulation.group().machines().stream()
@@ -258,7 +263,7 @@ final class SpaceObserver {
                         && machine.sharedDisk().filter(SharedDisk::isNearlyFull).isEmpty())
                 .count();
         if (healthyCount <= BrokerSimulation.REPLICAS / 2) {
-            checker().allowDelay(RECOVERY_MILLIS);
+            onMajorityDown();
         }
         // A replica that starts does not know for how long its disk has been short of space.
         if (simulation.script().hasSharedDisks()

@@ -271,6 +271,7 @@ record SpaceWorkload(BrokerSimulation simulation, SplittableRandom random) {
                 simulation.timeOfDayMillis(), MarkRestored.TICKET_SHIFT_MIN, Optional.empty(), random.nextBoolean());
         group.restoreTo(group.lastIndex(), mark.encode());
         checker().onRestored();
+        simulation.spaceObserver().onMajorityDown();
     }
 
     /** Another program fills one, two or all disks, usually including the leader's, briefly or beyond the grace period. */
