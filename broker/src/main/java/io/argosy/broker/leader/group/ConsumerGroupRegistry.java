@@ -128,6 +128,8 @@ public final class ConsumerGroupRegistry {
             Verdict verdict = state.verdictFor(kind);
             if (verdict == Verdict.REJECT || verdict == Verdict.RETRY) {
                 onRejected.accept(topic, rejection(caller, state, group, topic));
+            } else if (kind != ConsumerKind.LEASE && hasUnreadBetweenGaps(group, topic)) {
+                onRejected.accept(topic, gapRejection(caller, kind, group, topic));
             }
             takesIdleTopic |= state == ReadState.IDLE;
         }
@@ -142,6 +144,25 @@ public final class ConsumerGroupRegistry {
     /** Returns what {@link #admit} would decide now, for a request that has waited since. */
     public Verdict verdict(ConsumerKind kind, String group, String topic) {
         return new Readers(group).stateFor(kind, topic).verdictFor(kind);
+    }
+
+    private boolean hasUnreadBetweenGaps(String group, String name) {
+        Optional<TopicView> topic = topicAccess.topics().topic(name);
+        return topic.isPresent()
+                && groupTable.hasUnreadBetweenGaps(group, topic.get().topicId());
+    }
+
+    private RuntimeException gapRejection(Caller caller, ConsumerKind kind, String group, String topic) {
+        String reason = "consumer group " + group + " has unacknowledged messages in topic " + topic
+                + " that a consumer by offset would skip, because a full storage has deleted the acknowledged messages"
+                + " behind them: stop this consumer, and let a push or simple consumer finish them, or skip them with"
+                + " 'argosy group seek'";
+        if (kind == ConsumerKind.KAFKA) {
+            return new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, reason);
+        }
+        return topicAccess
+                .revokedPermission(caller, topic, group)
+                .orElseGet(() -> new BrokerError(ErrorCode.FORBIDDEN, reason));
     }
 
     private RuntimeException rejection(Caller caller, ReadState state, String group, String topic) {

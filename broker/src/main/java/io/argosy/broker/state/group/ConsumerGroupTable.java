@@ -434,6 +434,30 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .toList();
     }
 
+    /**
+     * Returns whether the consumer group has unacknowledged messages between gaps of messages that it has acknowledged. They precede the
+     * {@linkplain QueueOffsetRanges#contiguousStart contiguous start}, so a reader by offset would skip them.
+     */
+    public boolean hasUnreadBetweenGaps(String name, int topicId) {
+        if (!offsetRanges.hadAcknowledgedGaps(topicId)) {
+            return false;
+        }
+        synchronized (this) {
+            for (Map.Entry<Integer, AppliedQueue> queue :
+                    queuesOf(name, topicId).entrySet()) {
+                QueueProgress progress = queue.getValue().progress;
+                if (progress.readOutOfOrder().size() > 0) {
+                    long start = offsetRanges.contiguousStart(topicId, queue.getKey());
+                    if (progress.readEndOffset() >= start
+                            && progress.countUnread(offsetRanges.minOffset(topicId, queue.getKey()), start) > 0) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        }
+    }
+
     /** Returns the sorted IDs of the topics in which the consumer group has progress. */
     public synchronized List<Integer> topicIdsOf(String name) {
         return List.copyOf(queuesByTopicOf(name).keySet());
@@ -835,10 +859,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
             beforeTruncation(topicId, offsetsByQueue);
         } else if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
-            for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-                int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
-                deletionCounts.countBeforeGaps(
-                        groupId, topicId, queuesOf(name, topicId), offsetsByQueue, command.timestampMillis());
+            // A deleted consumer group can be restored, and the start offset does not tell what it has missed.
+            for (Group group : stored().toList()) {
+                Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
+                if (queues != null) {
+                    deletionCounts.countBeforeGaps(
+                            group.stored.groupId(), topicId, queues, offsetsByQueue, command.timestampMillis());
+                }
             }
         } else if (featureEnabled.test(Feature.SPACE_CUTS)) {
             long millis = command.timestampMillis();

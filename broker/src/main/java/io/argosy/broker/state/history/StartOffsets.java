@@ -59,6 +59,10 @@ public final class StartOffsets {
         return queueId >= 0 && queueId < offsets.length ? offsets[queueId] : 0;
     }
 
+    public boolean hasTopic(int topicId) {
+        return visible.containsKey(topicId);
+    }
+
     /** Returns the offsets by queue ID, which the caller must not change. Later queues start at 0. */
     long[] ofTopic(int topicId) {
         return visible.getOrDefault(topicId, NONE);

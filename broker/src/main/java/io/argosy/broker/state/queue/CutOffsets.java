@@ -46,6 +46,10 @@ public final class CutOffsets {
         return wasCutFrom(topicId, queueId, offset) && offset >= skipFloors.get(topicId, queueId);
     }
 
+    boolean hasContiguousStarts(int topicId) {
+        return contiguousStarts.hasTopic(topicId);
+    }
+
     long contiguousStart(int topicId, int queueId) {
         return contiguousStarts.get(topicId, queueId);
     }

@@ -359,6 +359,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     @Override
+    public boolean hadAcknowledgedGaps(int topicId) {
+        return cutOffsets.hasContiguousStarts(topicId);
+    }
+
+    @Override
     public long contiguousStart(int topicId, int queueId) {
         return Math.max(minOffset(topicId, queueId), cutOffsets.contiguousStart(topicId, queueId));
     }

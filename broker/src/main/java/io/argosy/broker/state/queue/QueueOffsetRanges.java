@@ -18,6 +18,11 @@ public interface QueueOffsetRanges {
         return minOffset(topicId, queueId);
     }
 
+    /** Returns whether a {@link #contiguousStart} of the topic can differ from its {@link #minOffset}. Does not block. */
+    default boolean hadAcknowledgedGaps(int topicId) {
+        return false;
+    }
+
     /** Returns the offset after the last readable message; 0 for an unknown queue. */
     long maxOffset(int topicId, int queueId);
 

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ConsumerOffsetApi;
@@ -11,7 +12,13 @@ import io.argosy.broker.api.PullByOffsetApi.PullMode;
 import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.RawFilterExpression;
+import io.argosy.broker.leader.group.ConsumerKind;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
@@ -22,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A second consumer arrives while a first one reads the same topic for the same consumer group. */
 final class ConsumerKindPairsTest extends ConsumerProtocolFixture {
@@ -87,6 +95,32 @@ final class ConsumerKindPairsTest extends ConsumerProtocolFixture {
         // The fixture checks that all memory is free in the end.
         loop.advance(ClientRegistry.EXPIRY);
         List.of(formerClients, clients).forEach(ClientRegistry::expire);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CLASSIC", "KIP_848", "REMOTING", "PULL"})
+    void consumerByOffsetIsRejectedWhileItWouldSkipUnacknowledgedMessagesBetweenGaps(Kind kind) {
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+        publish(0, 3);
+        var queue = new GroupQueueKey("g", topicId, 0);
+        commit(queue, new ProgressChange.Opened(0));
+        commit(queue, new ProgressChange.Acked(1, 1));
+        var gapEnd = new DeleteBefore.StartOffset(topicId, 0, 2);
+        leader.commit(new DeleteBefore(1, List.of(gapEnd), DeleteBefore.Cause.ACKNOWLEDGED));
+
+        assertThat(read(kind)).isEqualTo(Result.REJECTED);
+        assertThatNoException().isThrownBy(() -> admit(ConsumerKind.LEASE));
+
+        commit(queue, new ProgressChange.Acked(0, 1));
+        assertThatNoException().isThrownBy(() -> admit(ConsumerKind.REMOTING));
+    }
+
+    private void admit(ConsumerKind kind) {
+        consumeService.groups().admit(client("second", ""), kind, "g", List.of("orders"));
+    }
+
+    private void commit(GroupQueueKey queue, ProgressChange change) {
+        leader.commit(new UpdateConsumerProgress(1, List.of("g"), List.of(new QueueChange(queue, change))));
     }
 
     /** Kafka members are in the log, so they need not reconnect. */

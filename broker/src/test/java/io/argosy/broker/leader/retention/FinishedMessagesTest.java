@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.BatchReader.Bounds;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -153,6 +156,23 @@ class FinishedMessagesTest extends GatedHistoryFixture {
         assertThat(leader.queues.isCountedCutFrom(jobs, 0, 0))
                 .as("it continues after the gaps, as after a cut")
                 .isTrue();
+    }
+
+    @Test
+    void restoredConsumerGroupHasTheMessagesCountedThatWereRemovedWhileItWasDeleted() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        change("deleted", jobs, new ProgressChange.Opened(0));
+        int groupId = leader.groupTable.group("deleted").orElseThrow().groupId();
+        long until = now() + UndoWindow.UNDELETE_PERIOD.toMillis();
+        leader.commit(new DeleteConsumerGroup(now(), "deleted", 1, until));
+        sendAcknowledged("workers", jobs, 500);
+        restart();
+
+        leader.commit(RestoreOrPurgeDeleted.ofGroup(now(), groupId, UndoWindow.Action.BACK, until, 2, "deleted"));
+
+        assertThat(offsets(jobs)).hasSizeLessThan(400);
+        assertThat(lostCount("deleted"))
+                .isGreaterThanOrEqualTo(501 - offsets(jobs).size());
     }
 
     @Test

@@ -5,6 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerInternals;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
@@ -57,6 +61,28 @@ final class TruncateTopicTest extends ClusterPerClass {
         runOk("consume resumed --from 1 --count 1").assertErrContains("offsets 1 to 2 of queue 0 were deleted");
         assertThat(runOk("consume resumed --from 3 --count 1").err()).doesNotContain("deleted");
         assertThat(runOk("consume resumed --count 1").err()).doesNotContain("deleted");
+    }
+
+    @Test
+    void seekToEarliestKeepsTheMessagesBetweenGapsOfAConsumerGroupThatOnceCommittedOffsets() {
+        runOk("topic create switched --queues 1 --broker-group g1");
+        send("switched", 4);
+        Broker leader = cluster.replicas().broker(cluster.replicas().leader());
+        var state = BrokerInternals.stateOf(leader);
+        int topicId = state.topics().topic("switched").orElseThrow().topicId();
+        var queue = new GroupQueueKey("migrated", topicId, 0);
+        List<QueueChange> changes = List.of(
+                new QueueChange(queue, new ProgressChange.PullCommitted(0)),
+                new QueueChange(queue, new ProgressChange.Opened(0)),
+                new QueueChange(queue, new ProgressChange.Acked(1, 2)));
+        BrokerInternals.commit(leader, new UpdateConsumerProgress(1, List.of("migrated"), changes));
+        var offsets = List.of(new DeleteBefore.StartOffset(topicId, 0, 3));
+        BrokerInternals.commit(leader, new DeleteBefore(1, offsets, DeleteBefore.Cause.ACKNOWLEDGED));
+
+        runOk("group seek migrated switched --to-earliest");
+
+        assertThat(state.consumerGroups().copyProgress(queue).orElseThrow().baseOffset())
+                .isZero();
     }
 
     @Test
