@@ -58,7 +58,8 @@ final class BacklogMeter {
      *
      * @param sizesOn whether new messages get a size in the queue index
      */
-    synchronized TopicBacklog measure(TopicView topic, Progress progress, boolean sizesOn, boolean holdsTraces) {
+    synchronized TopicBacklog measure(
+            TopicView topic, Progress progress, long pendingBytes, boolean sizesOn, boolean holdsTraces) {
         SlowestOffsets slowest = progress.slowest;
         if (firstUnread.length < topic.queueCount()) {
             firstRetained = Arrays.copyOf(firstRetained, topic.queueCount());
@@ -139,6 +140,7 @@ final class BacklogMeter {
                 physicalBytes,
                 logBytes,
                 backlogBytes - finished.bytes(),
+                pendingBytes,
                 finished,
                 List.of(),
                 !sizesKnown,
@@ -156,13 +158,8 @@ final class BacklogMeter {
         for (Map.Entry<Integer, Long> queue : offsets.entrySet()) {
             int queueId = queue.getKey();
             long firstInLog = Math.max(queue.getValue(), queues.history().endOffset(topicId, queueId));
-            Optional<MessagePosition> first = queues.estimateFirstMessageAtOrAfter(topicId, queueId, firstInLog);
-            if (first.isPresent()) {
-                bytes += Math.max(
-                        0,
-                        queues.cumulativeQueueBytes(topicId, queueId)
-                                - first.get().queueBytesBefore());
-            }
+            bytes += Math.max(
+                    0, queues.cumulativeQueueBytes(topicId, queueId) - finishedMeter.bytesBefore(queueId, firstInLog));
         }
         return bytes;
     }

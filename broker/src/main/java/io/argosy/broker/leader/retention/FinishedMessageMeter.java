@@ -76,6 +76,13 @@ final class FinishedMessageMeter {
         return measurement.result();
     }
 
+    /** Returns the size in the log of all the queue's messages below the offset, including deleted ones. */
+    long bytesBefore(int queueId, long offset) {
+        return queues.estimateFirstMessageAtOrAfter(topicId, queueId, offset)
+                .map(MessagePosition::queueBytesBefore)
+                .orElseGet(() -> queues.cumulativeQueueBytes(topicId, queueId));
+    }
+
     private final class Measurement {
         final Map<ExtentKey, ExtentSize> newExtentSizes = new HashMap<>();
         private final Map<Integer, OffsetSet> finishedByQueue = new HashMap<>();
@@ -131,12 +138,6 @@ final class FinishedMessageMeter {
                 next = finished.next(to);
             }
             return bytes;
-        }
-
-        private long bytesBefore(int queueId, long offset) {
-            return queues.estimateFirstMessageAtOrAfter(topicId, queueId, offset)
-                    .map(MessagePosition::queueBytesBefore)
-                    .orElseGet(() -> queues.cumulativeQueueBytes(topicId, queueId));
         }
 
         private void addExtent(HistoryTable.Located located, OffsetSet finished) {

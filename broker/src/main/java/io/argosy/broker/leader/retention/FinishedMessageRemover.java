@@ -104,7 +104,9 @@ final class FinishedMessageRemover {
 
     /** An offset reset, a new consumer group or a changed setting can make the messages needed again. */
     private void requireStillFinished(TopicBacklog measured) {
-        if (space.refresh().backlogs().stream().noneMatch(now -> now.confirms(measured))) {
+        if (space.backlogOf(measured.topic().topicId())
+                .filter(now -> now.confirms(measured))
+                .isEmpty()) {
             throw new JobSteps.InterruptedJobException("a topic or its consumer groups have changed");
         }
     }

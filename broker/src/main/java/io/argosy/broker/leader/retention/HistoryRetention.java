@@ -67,7 +67,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private volatile RetentionStep step = RetentionStep.IDLE;
     private volatile RetentionObstacle obstacle = RetentionObstacle.NONE;
     private Map<Integer, Double> lastCut = Map.of();
-    private long unreadNeededSinceIndex;
+    private long cutsNeededSinceIndex;
 
     private boolean changed;
 
@@ -144,13 +144,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
         }
         var compacted = compactor.inspect(compactable, check.isCurrent());
         boolean isSuspended = queues.isExpirySuspended(check.nowMillis());
-        unreadNeededSinceIndex = topics.shortage().needsUnread() ? unreadNeededSinceIndex : check.appliedIndex();
+        cutsNeededSinceIndex = topics.shortage().cutsNeeded() ? cutsNeededSinceIndex : check.appliedIndex();
         lastCut = check.usedRatio() < THRESHOLDS.earlyMove() ? Map.of() : lastCut;
         topics = new StorageSnapshot.Topics(
-                policy,
-                compacted,
-                isSuspended,
-                SpaceShortage.of(policy, compacted, isSuspended, unreadNeededSinceIndex));
+                policy, compacted, isSuspended, SpaceShortage.of(policy, compacted, isSuspended, cutsNeededSinceIndex));
     }
 
     private CompletableFuture<Void> runStepsAfter(RetentionStep previous, RetentionCheck check) {
@@ -262,9 +259,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
         SpacePolicy before = topics.policy();
         List<StartOffset> offsets = new StartOffsetPlanner(queues).planCut(before, keptBytes, check.appliedIndex());
         for (TopicBacklog backlog : before.backlogs()) {
-            if (!backlog.topic().isDeleted()
-                    && keptBytes.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE) < backlog.neededBytes()) {
-                unreadNeededSinceIndex = check.appliedIndex(); // The next such cut waits for new passes.
+            if (keptBytes.getOrDefault(backlog.topic().topicId(), Long.MAX_VALUE) < backlog.neededBytes()) {
+                cutsNeededSinceIndex = check.appliedIndex(); // The next such cut waits for new passes.
             }
         }
         lastCut = offsets.isEmpty() ? lastCut : deletedFractions(before, offsets);

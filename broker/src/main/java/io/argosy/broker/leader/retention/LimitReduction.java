@@ -14,7 +14,7 @@ record LimitReduction(SpacePolicy policy) {
 
     /** Describes the harm for an operator, without the names of topics; empty if the limit may apply at once. */
     Optional<String> harm() {
-        if (SpaceShortage.of(policy, Map.of(), false, 0).needsUnread()) {
+        if (SpaceShortage.of(policy, Map.of(), false, 0).cutsNeeded()) {
             return Optional.of("messages that are unread or still needed would be deleted");
         }
         long undeletableBytes = policy.backlogs().stream()
@@ -23,6 +23,16 @@ record LimitReduction(SpacePolicy policy) {
         if (undeletableBytes > THRESHOLDS.undeletable() * policy.limits().limitBytes()) {
             return Optional.of(ByteSizes.format(undeletableBytes)
                     + " of messages must not be deleted, so sends to all topics could be rejected");
+        }
+        long pendingBytes =
+                policy.backlogs().stream().mapToLong(TopicBacklog::pendingBytes).sum();
+        long neededBytes =
+                policy.backlogs().stream().mapToLong(TopicBacklog::neededBytes).sum();
+        if (pendingBytes > 0
+                && neededBytes + pendingBytes
+                        > THRESHOLDS.reclaim() * policy.limits().limitBytes()) {
+            return Optional.of(ByteSizes.format(pendingBytes)
+                    + " of delayed and transactional messages would not fit once they are due");
         }
         return Optional.empty();
     }

@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +31,7 @@ final class MessageOrigins {
 
     private static final Logger log = LoggerFactory.getLogger(MessageOrigins.class);
 
-    /** The origin of the messages that name no topic. */
+    /** The origin of the messages that name no topic, or one that was deleted permanently. */
     static final int NONE = 0;
 
     /** The origin of the messages that name a topic which this broker group does not have. */
@@ -42,8 +43,17 @@ final class MessageOrigins {
     /** Bounds the time of one measurement. Each scan reads a few megabytes. */
     private static final int SCANS_PER_CALL_MAX = 8;
 
+    /** Clients choose the names, so those of topics that are not hosted here are stored only up to this number of origins. */
+    private static final int ORIGINS_MAX = 1024;
+
+    /** Stands for the names beyond that number. No topic can have it. */
+    private static final String OTHER_ORIGINS = " ";
+
     /** The examined messages of one origin. */
     private static final class Messages {
+        /** Whether this broker group is known to have hosted the origin. */
+        boolean wasHosted;
+
         final Map<Integer, OffsetSet> offsetsByQueue = new HashMap<>();
         long count;
         long bytes;
@@ -51,7 +61,9 @@ final class MessageOrigins {
 
     private final MessageScanner scanner;
     private final TopicTable topics;
-    private final Map<Integer, Messages> messagesByOrigin = new HashMap<>();
+
+    /** By name, because a topic can be deleted, created again or added to this broker group after its messages were examined. */
+    private final Map<String, Messages> messagesByOrigin = new TreeMap<>();
 
     // By queue ID, the messages in [first, next) are examined.
     private long[] firstOffsets = {};
@@ -71,11 +83,14 @@ final class MessageOrigins {
         examineNewMessages(topic, endOffsets);
         Map<Integer, Double> weights = new TreeMap<>();
         double examinedCount = 0;
-        for (Map.Entry<Integer, Messages> origin : messagesByOrigin.entrySet()) {
+        for (Map.Entry<String, Messages> origin : messagesByOrigin.entrySet()) {
             Messages messages = origin.getValue();
             long count = unreadCount(messages, backlog.finished());
             if (count > 0) {
-                weights.put(origin.getKey(), (double) count * messages.bytes / messages.count);
+                weights.merge(
+                        idOf(topic, origin.getKey(), messages),
+                        (double) count * messages.bytes / messages.count,
+                        Double::sum);
                 examinedCount += count;
             }
         }
@@ -133,28 +148,45 @@ final class MessageOrigins {
 
     private void add(TopicView topic, int queueId, long offset, ByteBuffer bytes) throws IOException {
         int sizeBytes = bytes.remaining();
-        Messages messages =
-                messagesByOrigin.computeIfAbsent(originOf(topic, EditableMessage.parse(bytes)), id -> new Messages());
+        EditableMessage message = EditableMessage.parse(bytes);
+        boolean isDeadLetter = ResourceNames.isDlqTopic(topic.name());
+        String name = isDeadLetter
+                ? message.property(DeadLetterProperties.ORIGIN_TOPIC, "")
+                : message.remotingProperty(RemotingProperties.RETRY_TOPIC);
+        if (messagesByOrigin.size() >= ORIGINS_MAX
+                && !name.isEmpty()
+                && find(topic, name).isEmpty()) {
+            name = OTHER_ORIGINS;
+        }
+        Messages messages = messagesByOrigin.computeIfAbsent(name, absent -> new Messages());
+        // Only a retry topic receives messages of other broker groups.
+        messages.wasHosted |= isDeadLetter
+                && !name.equals(OTHER_ORIGINS)
+                && message.property(DeadLetterProperties.RETRY_TOPIC, "").isEmpty();
         messages.offsetsByQueue.computeIfAbsent(queueId, id -> new OffsetSet()).add(offset, offset + 1);
         messages.count++;
         messages.bytes += Math.max(1, sizeBytes);
     }
 
-    private int originOf(TopicView topic, EditableMessage message) {
-        String name = ResourceNames.isDlqTopic(topic.name())
-                ? message.property(DeadLetterProperties.ORIGIN_TOPIC, "")
-                : message.remotingProperty(RemotingProperties.RETRY_TOPIC);
+    private int idOf(TopicView holder, String name, Messages messages) {
         if (name.isEmpty()) {
             return NONE;
         }
-        // A client that sends a retry itself may not know its namespace.
-        return topics.topic(Namespaces.join(Namespaces.prefixOf(topic.name()), name))
+        Optional<TopicView> origin = find(holder, name);
+        if (origin.isPresent()) {
+            messages.wasHosted = true;
+            return origin.get().topicId();
+        }
+        return messages.wasHosted ? NONE : NOT_HOSTED;
+    }
+
+    /** A client that sends a retry itself may not know its namespace. */
+    private Optional<TopicView> find(TopicView holder, String name) {
+        return topics.topic(Namespaces.join(Namespaces.prefixOf(holder.name()), name))
                 .or(() -> topics.topic(name))
                 .or(() -> topics.softDeletedTopics()
                         .filter(deleted -> deleted.name().equals(name))
-                        .findFirst())
-                .map(TopicView::topicId)
-                .orElse(NOT_HOSTED);
+                        .findFirst());
     }
 
     private static long unreadCount(Messages messages, FinishedMessages finished) {

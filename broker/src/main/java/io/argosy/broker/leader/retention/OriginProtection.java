@@ -3,7 +3,6 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.history.MessageScanner;
 import io.argosy.broker.leader.retention.TopicBacklog.Charge;
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
@@ -50,7 +49,8 @@ final class OriginProtection {
     }
 
     /**
-     * Returns the topics against whose shares the unread messages count; none if the messages are deletable.
+     * Returns the topics against whose shares the unread and pending messages count; none if the messages are deletable. Pending retries
+     * are assumed to be like the unread ones.
      *
      * @param readsMessages whether new messages are examined, which blocks on the disk. If not, they are assumed to be like the last ones
      */
@@ -58,9 +58,10 @@ final class OriginProtection {
         TopicView topic = backlog.topic();
         if (!backlog.hasUnread()) {
             lastFractionsByTopicId.remove(topic.topicId());
-            return List.of();
-        }
-        if (readsMessages && scanner.isPresent()) {
+            if (backlog.pendingBytes() == 0) {
+                return List.of();
+            }
+        } else if (readsMessages && scanner.isPresent()) {
             MessageOrigins origins =
                     originsByTopicId.computeIfAbsent(topic.topicId(), id -> new MessageOrigins(scanner.get()));
             lastFractionsByTopicId.put(topic.topicId(), origins.fractions(backlog));
@@ -74,20 +75,28 @@ final class OriginProtection {
             Optional<TopicView> origin = part.getKey() == MessageOrigins.UNEXAMINED
                     ? protectedTopicOf(group)
                     : state.topics().topic(part.getKey());
-            // Only the broker groups that host a topic know its policy.
-            boolean mayBeOnPeer = part.getKey() == MessageOrigins.NOT_HOSTED
-                    && !state.directory().peerNames().isEmpty();
+            boolean mayBeOnPeer = part.getKey() == MessageOrigins.NOT_HOSTED && hasPeers();
             isProtected |= mayBeOnPeer || origin.filter(this::hasProtection).isPresent();
-            TopicView payer = origin.filter(found -> paysFor(found, topic, state.consumerGroups()))
-                    .orElse(topic);
-            charges.add(new Charge(payer, Math.round(part.getValue() * backlog.unreadBytes())));
+            TopicView payer = origin.filter(found -> paysFor(found, topic)).orElse(topic);
+            charges.add(
+                    new Charge(payer, Math.round(part.getValue() * (backlog.unreadBytes() + backlog.pendingBytes()))));
         }
         return isProtected ? charges : List.of();
     }
 
+    /** Returns whether a new dead letter is protected, given its origin if this broker group hosts that topic. */
+    boolean protectsCopyOf(Optional<TopicView> origin) {
+        return origin.isPresent() ? hasProtection(origin.get()) : hasPeers();
+    }
+
+    /** Only the broker groups that host a topic know its policy. */
+    private boolean hasPeers() {
+        return !state.directory().peerNames().isEmpty();
+    }
+
     /** A client can name any origin in a retry, so a topic pays only for the consumer groups that read it. */
-    static boolean paysFor(TopicView origin, TopicView holder, ConsumerGroupTable groups) {
-        return groups.hasProgress(groupOf(holder.name()), origin.topicId());
+    boolean paysFor(TopicView origin, TopicView holder) {
+        return state.consumerGroups().hasProgress(groupOf(holder.name()), origin.topicId());
     }
 
     /** Returns the consumer group that owns a dead-letter or retry topic. */

@@ -8,12 +8,9 @@ import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 
 /**
  * Decides which topics may send. Only a topic with undeletable messages, which include its protected dead letters and retries, is ever
@@ -24,18 +21,17 @@ public final class SendLimits {
     /** No origin can be rejected for such messages, so they get only a small part of the limit. */
     private static final double UNPAID_RATIO_MAX = 0.05;
 
+    /** Copies may exceed a namespace's limit by the same factor by which the budget exceeds the share of a single topic. */
+    private static final double NAMESPACE_COPIES_FACTOR = 4.0 / 3;
+
     private final StorageLimits limits;
     private final Map<Integer, Long> reserves;
     private final SharedBudget budget;
     private final long totalBytes;
     private final long totalBytesMax;
-    private final long unpaidBytes;
-    private final Set<Integer> protectedHolderIds = new HashSet<>();
+    private final ProtectedCopies copies;
     private final Map<Integer, Long> bytesByTopic = new HashMap<>();
     private final Map<String, Long> bytesByNamespace = new HashMap<>();
-
-    /** By the ID of the paying topic, the bytes that it has in each dead-letter or retry topic. */
-    private final Map<Integer, Map<String, Long>> chargesByTopic = new HashMap<>();
 
     /**
      * @param reserved at least the topics that have a reserve
@@ -45,10 +41,9 @@ public final class SendLimits {
         this.limits = limits;
         this.reserves = limits.effectiveReserves(reserved);
         Map<Integer, String> namespaces = new HashMap<>();
-        long unpaid = 0;
         for (TopicBacklog backlog : backlogs) {
             List<Charge> charges = backlog.charges().isEmpty()
-                    ? List.of(new Charge(backlog.topic(), backlog.undeletableBytes()))
+                    ? List.of(new Charge(backlog.topic(), backlog.ownShareBytes()))
                     : backlog.charges();
             for (Charge charge : charges) {
                 String namespace = limits.namespaceOf(charge.payer());
@@ -56,15 +51,8 @@ public final class SendLimits {
                 bytesByTopic.merge(charge.payer().topicId(), charge.bytes(), Long::sum);
                 bytesByNamespace.merge(namespace, charge.bytes(), Long::sum);
             }
-            for (Charge charge : backlog.charges()) {
-                protectedHolderIds.add(backlog.topic().topicId());
-                unpaid += OriginProtection.appliesTo(charge.payer()) ? charge.bytes() : 0;
-                chargesByTopic
-                        .computeIfAbsent(charge.payer().topicId(), id -> new TreeMap<>())
-                        .merge(backlog.topic().name(), charge.bytes(), Long::sum);
-            }
         }
-        this.unpaidBytes = unpaid;
+        this.copies = new ProtectedCopies(backlogs);
         List<SharedBudget.Usage> uses = new ArrayList<>();
         namespaces.forEach((topicId, namespace) -> uses.add(new SharedBudget.Usage(
                 topicId, namespace, Math.max(0, bytesByTopic.getOrDefault(topicId, 0L) - reserveOf(topicId)))));
@@ -110,36 +98,41 @@ public final class SendLimits {
 
     /** Returns whether the topic has a limit, because it or its dead letters or retries are protected. */
     boolean isLimited(TopicView topic) {
-        return TopicBacklog.hasUndeletableMessages(topic)
-                || (chargesByTopic.containsKey(topic.topicId()) && !OriginProtection.appliesTo(topic));
+        return TopicBacklog.hasUndeletableMessages(topic) || copies.isPayer(topic);
     }
 
-    /** Returns whether the topic holds dead letters or retries that keep the protection of an origin. */
-    boolean holdsProtectedCopies(TopicView topic) {
-        return protectedHolderIds.contains(topic.topicId());
+    ProtectedCopies copies() {
+        return copies;
     }
 
-    /** Returns whether the protected messages that no origin pays for have reached their common limit. */
-    boolean hasTooManyUnpaidMessages() {
-        return unpaidBytes > UNPAID_RATIO_MAX * limits.limitBytes();
-    }
-
-    /** Returns whether more undeletable messages would leave no space for the other topics. */
-    boolean isBudgetExhausted() {
-        return totalBytes >= totalBytesMax;
+    /**
+     * Returns why a dead-letter or retry topic rejects a further protected message. A copy that counts against its origin is normally
+     * accepted, because the origin's sends are rejected instead. Only the copies of several consumer groups can exceed these bounds, and the
+     * message then waits in its origin.
+     */
+    Optional<String> copyRejectionReason(TopicView holder, boolean isPaid) {
+        String rejects =
+                "topic " + holder.name() + " rejects new messages, because undeletable messages fill the storage";
+        String advice = "; redrive or delete dead letters, or ask an operator to raise ";
+        if (totalBytes >= totalBytesMax) {
+            return Optional.of(rejects + advice + "raft.maxBytes");
+        }
+        String namespace = limits.namespaceOf(holder);
+        if (bytesByNamespace.getOrDefault(namespace, 0L)
+                > NAMESPACE_COPIES_FACTOR * limits.namespaces().storageLimitBytes(namespace)) {
+            return Optional.of(rejects + " of its namespace" + advice + "the --storage of the namespace");
+        }
+        if (!isPaid && copies.unpaidBytes() > UNPAID_RATIO_MAX * limits.limitBytes()) {
+            return Optional.of(
+                    "topic " + holder.name() + " accepts no more messages of topics that its consumer group does not"
+                            + " read in this broker group; send the message to the broker group that hosts its original topic");
+        }
+        return Optional.empty();
     }
 
     /** Returns the bytes of dead letters and retries that count against the topic's share. */
     public long chargedBytes(TopicView topic) {
-        return chargesOf(topic).values().stream().mapToLong(Long::longValue).sum();
-    }
-
-    private Map<String, Long> chargesOf(TopicView topic) {
-        return chargesByTopic.getOrDefault(topic.topicId(), Map.of());
-    }
-
-    private static long ownBytes(TopicBacklog backlog) {
-        return backlog.charges().isEmpty() ? backlog.undeletableBytes() : 0;
+        return copies.bytesPaidBy(topic);
     }
 
     /** Returns the topic's limit; empty if all its messages are deletable. */
@@ -152,7 +145,7 @@ public final class SendLimits {
         Cause cause = shareBytes == namespaceShareBytes(topic)
                 ? Cause.NAMESPACE
                 : topic.keepsAllWhenFull() ? Cause.FOREVER : Cause.SHARE;
-        Limit share = new Limit(cause, shareBytes, ownBytes(backlog) + chargedBytes(topic));
+        Limit share = new Limit(cause, shareBytes, backlog.ownShareBytes() + chargedBytes(topic));
         Limit reserve = new Limit(
                 Cause.RESERVE, reserves.getOrDefault(topic.topicId(), topic.reserveBytes()), backlog.unreadBytes());
         boolean rejectsAtReserve = topic.rejectsWhenFull() && topic.reserveBytes() > 0;
@@ -161,23 +154,18 @@ public final class SendLimits {
 
     /** Returns why the topic rejects sends; empty if it accepts them. */
     Optional<WriteBlockedTopic> blockOf(TopicBacklog backlog) {
-        return limitOf(backlog)
-                .filter(limit -> limit.freeBytes() <= 0)
-                .map(limit -> new WriteBlockedTopic(
-                        backlog.topic(),
-                        backlog.slowestGroup(),
-                        Math.max(1, limit.limitBytes),
-                        limit.cause,
-                        largestCharge(backlog, limit)));
-    }
-
-    /** Returns the dead-letter or retry topic that takes more of the share than the topic's own messages do. */
-    private Optional<String> largestCharge(TopicBacklog backlog, Limit limit) {
-        if (limit.cause == Cause.RESERVE || chargedBytes(backlog.topic()) <= ownBytes(backlog)) {
+        Limit limit = limitOf(backlog).orElse(null);
+        if (limit == null || limit.freeBytes() > 0) {
             return Optional.empty();
         }
-        return chargesOf(backlog.topic()).entrySet().stream()
-                .max(Map.Entry.comparingByValue())
-                .map(Map.Entry::getKey);
+        TopicView topic = backlog.topic();
+        boolean isFilledByCopies = limit.cause != Cause.RESERVE && chargedBytes(topic) > backlog.ownShareBytes();
+        Optional<TopicBacklog> holder = isFilledByCopies ? copies.largestHolderOf(topic) : Optional.empty();
+        return Optional.of(new WriteBlockedTopic(
+                topic,
+                holder.orElse(backlog).slowestGroup(),
+                Math.max(1, limit.limitBytes),
+                limit.cause,
+                holder.map(found -> found.topic().name())));
     }
 }

@@ -120,6 +120,11 @@ public final class SpaceMonitor {
         return policy;
     }
 
+    /** Measures one topic now; empty if it is deleted. */
+    Optional<TopicBacklog> backlogOf(int topicId) {
+        return state.topics().topic(topicId).map(backlogs::backlogOf);
+    }
+
     private LimitReduction reductionTo(long bytes, List<TopicBacklog> all) {
         var lowered = new StorageLimits(
                 bytes,

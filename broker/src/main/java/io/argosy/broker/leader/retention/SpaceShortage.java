@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
  *
  * @param keptBytes the topics that are cut now, by ID, with their remaining sizes
  * @param finishedTopic the topic whose {@link FinishedMessages} must be removed next, to reach its remaining size
- * @param needsUnread whether needed messages must be cut, now or after the urgent passes
+ * @param cutsNeeded whether needed messages must be cut, now or after the urgent passes
  * @param urgentTopics the topics that need a pass regardless of their schedule
  * @param defersCut whether the urgent passes decide if more is cut
  * @param isNear whether a topic may soon be cut or reject sends
@@ -26,7 +26,7 @@ import java.util.function.ToLongFunction;
 record SpaceShortage(
         Map<Integer, Long> keptBytes,
         Optional<TopicBacklog> finishedTopic,
-        boolean needsUnread,
+        boolean cutsNeeded,
         List<TopicBacklog> urgentTopics,
         boolean defersCut,
         boolean isNear) {
@@ -41,7 +41,7 @@ record SpaceShortage(
 
     /**
      * @param isSuspended whether a recent restore protects replaced values, so that read messages are cut first
-     * @param sinceIndex the log index since which unread messages must be cut
+     * @param sinceIndex the log index since which needed messages must be cut
      */
     static SpaceShortage of(
             SpacePolicy policy, Map<Integer, TopicState> compacted, boolean isSuspended, long sinceIndex) {
@@ -52,7 +52,7 @@ record SpaceShortage(
         Map<Integer, Long> measured = policy.bytesToKeep(Map.of());
         Map<Integer, Long> afterPasses = totalDirtyBytes == 0 ? measured : policy.bytesToKeep(dirtyBytes);
         List<TopicBacklog> all = policy.backlogs();
-        boolean needsUnread = all.stream().anyMatch(topic -> bytesOf(afterPasses, topic) < topic.neededBytes());
+        boolean cutsNeeded = all.stream().anyMatch(topic -> bytesOf(afterPasses, topic) < topic.neededBytes());
 
         int factor = isSuspended ? SUSPENDED_DIRTY_FACTOR : 1;
         ToLongFunction<TopicBacklog> untilCut = policy.bytesUntilCut(isSuspended);
@@ -75,7 +75,7 @@ record SpaceShortage(
             }
             // A few bytes of tombstones can free the whole topic.
             boolean isAwaited =
-                    needsUnread && state.lastPassIndex() < sinceIndex && untilUnreadCut.applyAsLong(topic) < 0;
+                    cutsNeeded && state.lastPassIndex() < sinceIndex && untilUnreadCut.applyAsLong(topic) < 0;
             boolean limitsItself = policy.sendLimitOf(topic)
                     .filter(limit -> state.dirtyBytes() / factor >= limit.freeBytes())
                     .isPresent();
@@ -112,7 +112,7 @@ record SpaceShortage(
         boolean isNear = defersCut
                 || !kept.isEmpty()
                 || limits.stream().anyMatch(limit -> limit.usedBytes() >= THRESHOLDS.reclaim() * limit.limitBytes());
-        return new SpaceShortage(kept, finishedTopic(policy, kept), needsUnread, urgent, defersCut, isNear);
+        return new SpaceShortage(kept, finishedTopic(policy, kept), cutsNeeded, urgent, defersCut, isNear);
     }
 
     private static long bytesOf(Map<Integer, Long> sizes, TopicBacklog topic) {

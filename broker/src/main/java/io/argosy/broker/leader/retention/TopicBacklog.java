@@ -18,8 +18,9 @@ import java.util.Optional;
  * @param retainedBytes the size of the messages at or above the start offsets
  * @param retainedLogBytes the part of {@code retainedBytes} that is not in history files
  * @param unreadBytes the size of the unread messages
+ * @param pendingBytes the size of the delayed and half messages, which will be unread once they are enqueued; 0 below feature level 21
  * @param finished the messages between and after the unread ones that are read or aborted
- * @param charges the topics against whose shares the unread messages count, if these are dead letters or retries that keep the protection
+ * @param charges the topics against whose shares the unread and pending messages count, if these are dead letters or retries that keep the protection
  *     of their origin; otherwise empty
  * @param sizesAreLowerBounds whether the topic has messages from before feature level 16, whose size in the log is unknown
  * @param firstUnreadOffsets by queue ID, the offset of the first unread message that is not deleted; only queues that have such a
@@ -37,6 +38,7 @@ public record TopicBacklog(
         long retainedBytes,
         long retainedLogBytes,
         long unreadBytes,
+        long pendingBytes,
         FinishedMessages finished,
         List<Charge> charges,
         boolean sizesAreLowerBounds,
@@ -50,8 +52,14 @@ public record TopicBacklog(
     /** The {@link #oldestUnreadLogIndex} of a topic without unread messages. It is above every log index. */
     public static final long NOTHING_UNREAD = Long.MAX_VALUE;
 
-    /** Unread bytes of a dead-letter or retry topic that count against the share of a topic. */
-    public record Charge(TopicView payer, long bytes) {}
+    /** Bytes of a dead-letter or retry topic that count against the share of a topic. */
+    public record Charge(TopicView payer, long bytes) {
+
+        /** Returns whether the payer is an origin, whose sends can be rejected. Otherwise, it is a dead-letter or retry topic. */
+        boolean isPaid() {
+            return !OriginProtection.appliesTo(payer);
+        }
+    }
 
     public TopicBacklog {
         firstUnreadOffsets = Collections.unmodifiableMap(
@@ -69,6 +77,11 @@ public record TopicBacklog(
             return topic.keepsAllWhenFull() ? retainedBytes : unreadBytes;
         }
         return charges.isEmpty() ? 0 : unreadBytes;
+    }
+
+    /** Returns the bytes that count against the topic's share by its own settings. Nothing can reject a pending message when it is due. */
+    long ownShareBytes() {
+        return hasUndeletableMessages(topic) ? undeletableBytes() + pendingBytes : 0;
     }
 
     /**
@@ -137,6 +150,7 @@ public record TopicBacklog(
                 retainedBytes,
                 retainedLogBytes,
                 unreadBytes,
+                pendingBytes,
                 finished,
                 newCharges,
                 sizesAreLowerBounds,

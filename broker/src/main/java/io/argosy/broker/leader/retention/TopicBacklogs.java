@@ -9,6 +9,7 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.OffsetSet;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
@@ -61,6 +62,7 @@ public final class TopicBacklogs {
     private final TopicTable topics;
     private final QueueIndex queues;
     private final ConsumerGroupTable groups;
+    private final PendingMessageTable pending;
     private final Predicate<String> isGroupExpired;
     private final InstantSource clock;
     private final TraceSettings traces;
@@ -97,6 +99,7 @@ public final class TopicBacklogs {
         this.topics = state.topics();
         this.queues = state.queues();
         this.groups = state.consumerGroups();
+        this.pending = state.pending();
         this.isGroupExpired = isGroupExpired;
         this.clock = clock;
         this.nanoClock = nanoClock;
@@ -104,6 +107,10 @@ public final class TopicBacklogs {
         this.origins = new OriginProtection(
                 state, log.map(found -> new MessageScanner(state, found)), this::withCurrentProtection);
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
+    }
+
+    OriginProtection origins() {
+        return origins;
     }
 
     BlockedCuts blockedCuts() {
@@ -248,7 +255,12 @@ public final class TopicBacklogs {
     }
 
     private TopicBacklog measure(BacklogMeter meter, TopicView topic, BacklogMeter.Progress progress) {
-        return meter.measure(topic, progress, features.isOn(Feature.RESERVES), traces.holdsTraces(topic));
+        return meter.measure(
+                topic, progress, pendingBytesOf(topic), features.isOn(Feature.RESERVES), traces.holdsTraces(topic));
+    }
+
+    long pendingBytesOf(TopicView topic) {
+        return features.isOn(Feature.HISTORY_FILES) ? pending.bytesOf(topic.topicId()) : 0;
     }
 
     private BacklogMeter meterOf(TopicView topic, boolean opensFiles) {

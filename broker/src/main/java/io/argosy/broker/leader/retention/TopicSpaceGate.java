@@ -5,7 +5,6 @@ import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -30,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Rejects sends to a topic whose undeletable messages fill its {@linkplain SendLimits limit}. It leaves all other decisions to the {@link LogSpaceGate}. A send only looks up the topic's last measurement, so any
  * thread may ask.
  *
- * <p>The applier thread measures a topic again as soon as the bytes appended since the last measurement could have filled
+ * <p>The applier thread measures a topic again as soon as the messages added since the last measurement could have filled
  * the limit. A topic therefore exceeds its limit only by the sends in flight, and a topic whose consumers keep up is
  * never rejected on the basis of an estimate. Every replica does this, and measures all such topics in each new term.
  * The applier thread opens no history file, so it estimates the positions of moved messages until {@link #recheckBlockedTopics} reads them.
@@ -55,7 +54,6 @@ public final class TopicSpaceGate implements WriteGate {
     private final Supplier<StorageLimits> limits;
     private final TopicTable topics;
     private final QueueIndex queues;
-    private final ConsumerGroupTable groups;
     private final TopicBacklogs backlogs;
     private final LogSpaceGate logSpace;
     private final SendThrottle throttle;
@@ -91,16 +89,20 @@ public final class TopicSpaceGate implements WriteGate {
         this.sendLimits = new SendLimits(limits.get(), List.of(), List.of());
         this.topics = state.topics();
         this.queues = state.queues();
-        this.groups = state.consumerGroups();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
         this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, logSpace.floods()::onRateExceeded, timers);
         this.margins = new TombstoneMargins(queues);
         this.leading = leading;
-        queues.addAppendListener((topicId, queueId, stableOffset) -> topics.topic(topicId)
+        queues.addAppendListener((topicId, queueId, stableOffset) -> onNewMessages(topicId));
+        state.pending().onAdded(this::onNewMessages);
+    }
+
+    private void onNewMessages(int topicId) {
+        topics.topic(topicId)
                 .map(backlogs::withCurrentProtection)
                 .filter(this::isMeasured)
-                .ifPresent(topicsWithNewMessages::add));
+                .ifPresent(topicsWithNewMessages::add);
     }
 
     /** Dead letters and retries can count against the share of another topic. */
@@ -115,35 +117,27 @@ public final class TopicSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
-        boolean holdsUnpaid = sendLimits.holdsProtectedCopies(topic) && sendLimits.chargedBytes(topic) > 0;
-        return copyRejectionReason(topic, sendLimits.holdsProtectedCopies(topic), holdsUnpaid);
+        SendLimits current = sendLimits;
+        if (current.copies().isHolder(topic)) {
+            return current.copyRejectionReason(topic, !current.copies().holdsUnpaid(topic))
+                    .or(() -> ownRejectionReason(topic));
+        }
+        return ownRejectionReason(topic);
     }
 
-    /**
-     * A dead letter that counts against its origin is accepted, because the origin's sends are rejected instead. Only the copies of several
-     * consumer groups can exhaust the budget, and the message then waits in its origin.
-     */
     @Override
     public Optional<String> deadLetterRejectionReason(TopicView deadLetters, String originName) {
+        SendLimits current = sendLimits;
+        OriginProtection origins = backlogs.origins();
         Optional<TopicView> origin = topics.topic(originName);
-        boolean isPaid = origin.isPresent() && OriginProtection.paysFor(origin.get(), deadLetters, groups);
-        boolean mayBeProtected = origin.isEmpty()
-                || TopicBacklog.hasUndeletableMessages(origin.get())
-                || sendLimits.holdsProtectedCopies(deadLetters);
-        return copyRejectionReason(deadLetters, mayBeProtected, mayBeProtected && !isPaid);
+        if (origins.protectsCopyOf(origin) || current.copies().isHolder(deadLetters)) {
+            boolean isPaid = origin.isPresent() && origins.paysFor(origin.get(), deadLetters);
+            return current.copyRejectionReason(deadLetters, isPaid).or(() -> ownRejectionReason(deadLetters));
+        }
+        return ownRejectionReason(deadLetters);
     }
 
-    private Optional<String> copyRejectionReason(TopicView topic, boolean isProtected, boolean isUnpaid) {
-        if (isProtected && sendLimits.isBudgetExhausted()) {
-            return Optional.of(
-                    "topic " + topic.name() + " rejects new messages, because undeletable messages fill the storage;"
-                            + " redrive or delete dead letters, or ask an operator to raise raft.maxBytes");
-        }
-        if (isUnpaid && sendLimits.hasTooManyUnpaidMessages()) {
-            return Optional.of(
-                    "topic " + topic.name() + " accepts no more messages of topics that its consumer group does not"
-                            + " read in this broker group; send the message to the broker group that hosts its original topic");
-        }
+    private Optional<String> ownRejectionReason(TopicView topic) {
         Optional<WriteBlockedTopic> full = writeBlockOf(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);
     }
@@ -262,12 +256,17 @@ public final class TopicSpaceGate implements WriteGate {
 
     private boolean mayBeFull(TopicView topic) {
         Measurement last = measurements.get(topic.topicId());
-        return last == null
-                || sendLimits
-                        .limitOf(last.backlog.withTopic(topic))
-                        .filter(limit ->
-                                queues.appendedBytes(topic.topicId()) - last.appendedBytes >= limit.freeBytes())
-                        .isPresent();
+        if (last == null) {
+            return true;
+        }
+        long addedBytes = queues.appendedBytes(topic.topicId())
+                - last.appendedBytes
+                + backlogs.pendingBytesOf(topic)
+                - last.backlog.pendingBytes();
+        return sendLimits
+                .limitOf(last.backlog.withTopic(topic))
+                .filter(limit -> addedBytes >= limit.freeBytes())
+                .isPresent();
     }
 
     /**

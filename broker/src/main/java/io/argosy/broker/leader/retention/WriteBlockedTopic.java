@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * A topic that currently rejects new messages, because it is configured to keep the ones it has.
  *
- * @param group the slowest consumer group; empty if the topic has none
+ * @param group the slowest consumer group of the topic, or of {@code failedMessageTopic} if that is present; empty if there is none
  * @param limitBytes the reserve or share that the unread messages fill; 0 if the cause is not a limit
  * @param failedMessageTopic the dead-letter or retry topic that holds most of the messages that fill the share
  */
@@ -103,17 +103,27 @@ public record WriteBlockedTopic(
 
     /** Returns the consumer group that must read or redrive messages before the topic accepts new ones. */
     public Optional<String> blockingGroup() {
-        if (failedMessageTopic.isEmpty()) {
-            return group;
-        }
-        String holder = failedMessageTopic.get();
+        return group.or(() -> failedMessageTopic.map(WriteBlockedTopic::regularReaderOf));
+    }
+
+    private static String regularReaderOf(String holder) {
         String owner = OriginProtection.groupOf(holder);
-        return Optional.of(ResourceNames.isDlqTopic(holder) ? ResourceNames.REDRIVE_PREFIX + owner : owner);
+        return ResourceNames.isDlqTopic(holder) ? ResourceNames.REDRIVE_PREFIX + owner : owner;
     }
 
     private String failedMessageRemedy(String holder) {
-        if (!Namespaces.prefixOf(holder).equals(Namespaces.prefixOf(topic.name()))) {
+        String namespace = Namespaces.prefixOf(topic.name());
+        Optional<String> otherReader = group.filter(name -> !name.equals(regularReaderOf(holder)));
+        if (!Namespaces.prefixOf(holder).equals(namespace)
+                || !Namespaces.prefixOf(otherReader.orElse(holder)).equals(namespace)) {
             return "ask an operator to run 'argosy cluster status'";
+        }
+        if (otherReader.isPresent()) {
+            String reader = otherReader.get();
+            return "group " + reader + " has not read them in " + holder
+                    + ", so start its consumers, release them with "
+                    + ShellQuoting.inSentence("argosy group forget " + ShellQuoting.quoteLastArgument(reader) + " "
+                            + ShellQuoting.quote(holder));
         }
         if (ResourceNames.isRetryTopic(holder)) {
             return "start more consumers of " + OriginProtection.groupOf(holder);

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
@@ -78,6 +79,7 @@ public final class PendingMessageTable implements CommandApplier {
     private final FeatureLevel features;
     private final PendingEntryTable entries;
     private final PendingTopicTotals topicTotals = new PendingTopicTotals();
+    private final List<IntConsumer> additionListeners = new CopyOnWriteArrayList<>();
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
     private volatile Totals totals = Totals.NONE;
     private volatile Supplier<TicketNumbering> ticketNumbering = () -> TicketNumbering.UNCHANGED;
@@ -131,6 +133,16 @@ public final class PendingMessageTable implements CommandApplier {
     /** Returns a live view of the totals by topic ID. It omits the messages from before feature level 17. */
     public Map<Integer, Totals> totalsByTopic() {
         return topicTotals.totalsByTopicId();
+    }
+
+    /** Returns the size of a topic's pending messages, as in {@link #totalsByTopic}. */
+    public long bytesOf(int topicId) {
+        return totalsByTopic().getOrDefault(topicId, Totals.NONE).bytes();
+    }
+
+    /** Registers a listener for the ID of each topic that gets pending messages. It runs on the applier thread and must not block. */
+    public void onAdded(IntConsumer listener) {
+        additionListeners.add(listener);
     }
 
     /**
@@ -494,6 +506,9 @@ public final class PendingMessageTable implements CommandApplier {
     private void addToTotals(int topicId, long logIndex, int messages, long bytes) {
         totals = totals.plus(messages, bytes);
         topicTotals.add(topicId, logIndex, messages, bytes);
+        if (messages > 0) {
+            additionListeners.forEach(listener -> listener.accept(topicId));
+        }
     }
 
     @Override

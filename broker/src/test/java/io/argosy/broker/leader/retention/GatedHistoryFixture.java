@@ -42,7 +42,7 @@ abstract class GatedHistoryFixture extends HistoryFixture {
         periodicMeasurement = backlogs::measureAll;
     }
 
-    private TopicBacklogs newBacklogs() {
+    TopicBacklogs newBacklogs() {
         return new TopicBacklogs(
                 leader.state,
                 Optional.of(leader.messageLog),
@@ -75,6 +75,10 @@ abstract class GatedHistoryFixture extends HistoryFixture {
         TrimFixture.checkAsTheBrokerDoes(retention);
         periodicMeasurement.run();
         gate.orElseThrow().recheckBlockedTopics();
+        return rejectionWithoutPeriodicWork(topicId);
+    }
+
+    Optional<String> rejectionWithoutPeriodicWork(int topicId) {
         return gate.orElseThrow().rejectionReason().or(() -> gate.orElseThrow().rejectionReason(topic(topicId)));
     }
 

@@ -1,19 +1,26 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
 import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.StorePendingMessages;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v1.ClassicProperty;
 import io.argosy.proto.v2.Message;
@@ -22,6 +29,7 @@ import io.argosy.wire.name.DeadLetterProperties;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +56,9 @@ class NeededMessagesTest extends GatedHistoryFixture {
         Message.Builder copy = Message.newBuilder().setBody(ByteString.copyFrom(new byte[MESSAGE_BYTES - 100]));
         if (topic(holder).name().equals(DEAD_LETTERS)) {
             copy.putUserProperties(DeadLetterProperties.ORIGIN_TOPIC, origin);
+            if (leader.topics.topic(origin).isEmpty()) {
+                copy.putUserProperties(DeadLetterProperties.RETRY_TOPIC, RETRIES);
+            }
         } else {
             var property = ClassicProperty.newBuilder()
                     .setName(RemotingProperties.RETRY_TOPIC)
@@ -208,6 +219,75 @@ class NeededMessagesTest extends GatedHistoryFixture {
         assertThat(backlog(holder).undeletableBytes()).isZero();
     }
 
+    @Test
+    void deadLettersOfAPermanentlyDeletedTopicStayDeletableAfterARestart() {
+        listBrokerGroups(true);
+        createTopic("clicks", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        storeCopy(holder, "clicks");
+
+        leader.commit(new DeleteTopic(now(), "clicks", 0));
+        restart();
+
+        assertThat(leader.topics.softDeletedTopics()).isEmpty();
+        assertThat(backlog(holder).undeletableBytes()).isZero();
+    }
+
+    @Test
+    void deadLettersFollowTheirOriginWhenItIsAddedToThisBrokerGroup() {
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        for (int i = 0; i < 20; i++) {
+            storeCopy(holder, "ledger");
+        }
+        TopicBacklogs backlogs = newBacklogs();
+        assertThat(backlogs.backlogOf(topic(holder)).undeletableBytes()).isZero();
+
+        createTopic("ledger", REFUSE);
+
+        assertThat(backlogs.backlogOf(topic(holder)).undeletableBytes()).isPositive();
+    }
+
+    @Test
+    void errorNamesAnotherReaderThatHoldsRedrivenDeadLetters() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        change("alerts", holder, new ProgressChange.Opened(0));
+        int moved = fail(ledger, holder, 500);
+
+        acknowledge("%REDRIVE%payers", holder, 0, moved);
+
+        assertThat(rejection(ledger).orElseThrow())
+                .contains("argosy group forget alerts")
+                .doesNotContain("dlq redrive");
+        leader.commit(new DeleteTopicProgress(now(), "alerts", holder));
+        assertThat(rejection(ledger)).isEmpty();
+    }
+
+    @Test
+    void pendingRetriesCountAgainstTheShareOfAProtectedTopicThatTheirConsumerGroupReads() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(RETRIES, DELETE_OLDEST);
+        change("payers", ledger, new ProgressChange.Opened(0));
+
+        for (int i = 0; i < 90; i++) {
+            storeDelayed(holder);
+        }
+
+        assertThat(offer(ledger, 500)).isBetween(200, 220);
+    }
+
+    @Test
+    void lowerLimitWaitsIfDelayedMessagesWouldNotFitIt() {
+        int reminders = createTopic("reminders", DELETE_OLDEST);
+        for (int i = 0; i < 90; i++) {
+            storeDelayed(reminders);
+        }
+        SpaceMonitor space = leader.spaceMonitor(LogCapacity.fixed(LIMIT_BYTES), group -> false);
+
+        assertThat(space.warningForLimit(LIMIT_BYTES / 5).orElseThrow()).contains("delayed");
+        assertThat(space.warningForLimit(LIMIT_BYTES / 2)).isEmpty();
+    }
+
     private void listBrokerGroups(boolean hasPeer) {
         var own = new Listing(new UUID(1, 1), "g1", 1, false, 0, List.of());
         var peer = new Listing(new UUID(2, 2), "g2", 2, false, 0, List.of());
@@ -226,6 +306,60 @@ class NeededMessagesTest extends GatedHistoryFixture {
 
         assertThat(rejection(holder)).isPresent();
         assertThat(offer(ledger, 50)).isEqualTo(50);
+    }
+
+    @Test
+    void pendingMessagesCountAgainstTheShareThatTheyWillFill() {
+        int ledger = createTopic("ledger", REFUSE);
+        assertThat(offer(ledger, 260)).isEqualTo(260);
+
+        int delayed = 0;
+        for (; delayed < 90 && rejectionWithoutPeriodicWork(ledger).isEmpty(); delayed++) {
+            storeDelayed(ledger);
+        }
+
+        assertThat(delayed).isBetween(35, 45);
+        assertThat(rejection(ledger).orElseThrow()).contains("topic ledger", "share");
+    }
+
+    @Test
+    void pendingMessagesOfADeleteOldestTopicReduceNoShare() {
+        int clicks = createTopic("clicks", DELETE_OLDEST);
+        for (int i = 0; i < 90; i++) {
+            storeDelayed(clicks);
+        }
+
+        assertThat(offer(createTopic("ledger", REFUSE), 500)).isBetween(290, 310);
+        assertThat(rejection(clicks)).isEmpty();
+    }
+
+    private void storeDelayed(int topicId) {
+        PublishBatch batch = new PublishBatch.Builder(topicId, 0, now(), PublishBatch.ClientHash.NONE, 1, MESSAGE_BYTES)
+                .add(ByteBuffer.allocate(MESSAGE_BYTES), 0, MESSAGE_BYTES, 0)
+                .build();
+        var due = new PendingReleaseCondition.Time(now() + Duration.ofDays(1).toMillis());
+        leader.commit(new StorePendingMessages(now(), List.of(due), batch, ""));
+    }
+
+    @Test
+    void deadLettersOfATopicInItsGracePeriodWaitForSpaceLikeOtherProtectedOnes() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        int others = createTopic("%DLQ%others", DELETE_OLDEST);
+        createTopic("clicks", DELETE_OLDEST);
+        createTopic("audit", 1, TopicLimits.RETENTION_FOREVER, DELETE_OLDEST);
+        TopicSettings oneDay = retentionSettings(Optional.empty(), Optional.of(Duration.ofDays(1)));
+        leader.commit(new ConfigureTopic(
+                now(), "audit", oneDay.withRetentionGracePeriod(RetentionGracePeriod.forAnHour(now()))));
+        change("payers", ledger, new ProgressChange.Opened(0));
+        assertThat(offer(ledger, 280)).isEqualTo(280);
+        for (int i = 0; i < 280 && rejection(holder).isEmpty(); i++) {
+            storeCopy(holder, "ledger");
+        }
+
+        assertThat(deadLetterRejection(others, "audit")).isPresent();
+        assertThat(deadLetterRejection(others, "clicks")).isEmpty();
+        assertThat(deadLetterRejection(others, "unknown")).as("without peers").isEmpty();
     }
 
     @Test

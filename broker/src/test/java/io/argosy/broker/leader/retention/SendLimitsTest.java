@@ -87,6 +87,24 @@ class SendLimitsTest extends SpaceFixture {
     }
 
     @Test
+    void copiesExceedTheLimitOfTheirNamespaceByAtMostAThird() {
+        storageLimits.put("a", 900L);
+        Topic ledger = new Topic("a%ledger", 0, 900);
+        ledger.refuses = true;
+        Topic holder = new Topic("%DLQ%a%payers", 0, 0);
+
+        assertThat(copyRejection(ledger, holder, 300)).isEmpty();
+        assertThat(copyRejection(ledger, holder, 301).orElseThrow()).contains("--storage");
+    }
+
+    private Optional<String> copyRejection(Topic origin, Topic holder, long copiedBytes) {
+        TopicBacklog copies =
+                holder.backlog().withCharges(List.of(new TopicBacklog.Charge(origin.view(), copiedBytes)));
+        return new SendLimits(limits(), List.of(), List.of(origin.backlog(), copies))
+                .copyRejectionReason(holder.view(), true);
+    }
+
+    @Test
     void reservesShrinkInProportionToFitThePoolAndTheirNamespace() {
         new Topic("a%large", 0, 0).reserveBytes = 1500;
         new Topic("a%small", 0, 0).reserveBytes = 500;

@@ -87,6 +87,7 @@ abstract class SpaceFixture {
                     bytes(),
                     bytes(),
                     unreadBytes,
+                    0,
                     FinishedMessages.NONE,
                     List.of(),
                     false,

@@ -774,8 +774,8 @@ class PlantedBugDetectionTest {
                         Rule.SHARE_ENFORCED,
                         "dead letters do not count against the share of their origin",
                         "leader/retention/SendLimits.java",
-                        "ownBytes(backlog) + chargedBytes(topic)",
-                        "ownBytes(backlog)",
+                        "backlog.ownShareBytes() + chargedBytes(topic)",
+                        "backlog.ownShareBytes()",
                         757),
                 new Fault(
                         Rule.UNDELETABLE,

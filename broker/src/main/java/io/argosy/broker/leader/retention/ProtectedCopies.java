@@ -1,0 +1,75 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.retention.TopicBacklog.Charge;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Adds up the dead letters and retries that keep the {@linkplain OriginProtection protection of an origin}. A <i>holder</i> is the
+ * dead-letter or retry topic that stores them. Immutable.
+ */
+final class ProtectedCopies {
+
+    private final Map<Integer, TopicBacklog> holders = new HashMap<>();
+    private final Set<Integer> unpaidHolderIds = new HashSet<>();
+
+    /** By the ID of the origin that pays, its bytes by the ID of their holder. */
+    private final Map<Integer, Map<Integer, Long>> paidBytes = new HashMap<>();
+
+    private final long unpaidBytes;
+
+    ProtectedCopies(Collection<TopicBacklog> backlogs) {
+        long unpaid = 0;
+        for (TopicBacklog backlog : backlogs) {
+            int holderId = backlog.topic().topicId();
+            for (Charge charge : backlog.charges()) {
+                holders.put(holderId, backlog);
+                if (charge.isPaid()) {
+                    paidBytes
+                            .computeIfAbsent(charge.payer().topicId(), id -> new TreeMap<>())
+                            .merge(holderId, charge.bytes(), Long::sum);
+                } else {
+                    unpaidHolderIds.add(holderId);
+                    unpaid += charge.bytes();
+                }
+            }
+        }
+        this.unpaidBytes = unpaid;
+    }
+
+    boolean isHolder(TopicView topic) {
+        return holders.containsKey(topic.topicId());
+    }
+
+    boolean holdsUnpaid(TopicView topic) {
+        return unpaidHolderIds.contains(topic.topicId());
+    }
+
+    /** Returns the size of the copies for which no origin can be rejected. */
+    long unpaidBytes() {
+        return unpaidBytes;
+    }
+
+    boolean isPayer(TopicView origin) {
+        return paidBytes.containsKey(origin.topicId());
+    }
+
+    long bytesPaidBy(TopicView origin) {
+        return paidBytes.getOrDefault(origin.topicId(), Map.of()).values().stream()
+                .mapToLong(Long::longValue)
+                .sum();
+    }
+
+    /** Returns the holder with the most bytes that the origin pays for. */
+    Optional<TopicBacklog> largestHolderOf(TopicView origin) {
+        return paidBytes.getOrDefault(origin.topicId(), Map.of()).entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .map(largest -> holders.get(largest.getKey()));
+    }
+}
