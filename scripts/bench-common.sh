@@ -114,6 +114,9 @@ find_network_namespace() {
   isolated=(unshare --map-root-user --net bash -c 'ip link set lo up && BENCH_NAMESPACE=$(readlink /proc/self/ns/net) exec "$@"' -)
   if ! "${isolated[@]}" true 2>/dev/null; then
     isolated=()
-    [[ $1 != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
+    if [[ $1 = *rocketmq* ]]; then
+      echo "cannot create a network namespace, and RocketMQ would listen on all interfaces; enable user namespaces, or omit RocketMQ" >&2
+      exit 1
+    fi
   fi
 }

@@ -15,24 +15,31 @@ Usage: scripts/bench-compare.sh [--parts PART,...] [--systems SYSTEM,...] [--bas
 
 Warms up each system, measures the systems in alternating rounds, and updates the benchmark pages and both READMEs.
 scripts/bench.sh publishes nothing.
-The published parts take about three hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
+The published parts take about three hours on two cores, and need 20 GiB of memory and 60 GB of free disk space.
 
-  --parts P,...        run only these parts (default: all of the following except kafka-transactions, leader-kill and fifo-pause)
+  --parts P,...        run only these parts (default: all of the following except kafka-transactions, rocketmq-tuning,
+                       leader-kill and fifo-pause)
                          throughput        batched sends of 1 KiB, 100 B and 10 B against Kafka, and the disk's write limit
                          throughput-1k     the same with only 1 KiB
                          throughput-10     only the sends of 10 B
                          latency           2,000 sends per second, reading a backlog, and both together, against Kafka
+                         backlog           only the last two of these
                          consume           send, consume and acknowledge, against Kafka's share consumer and RabbitMQ
                          end-to-end        latency from send to listener, against the same two
                          kafka-tools       Kafka's ProducerPerformance and ConsumerPerformance, against Kafka
+                         kafka-producer    only the tuned ProducerPerformance, against Kafka with and without fsync and
+                                           TLS, and with Argosy also without them; kafka-tools-fsync is another name for it
+                         kafka-consumer    only ConsumerPerformance: large batches, default batches and three consumer groups
                          kafka-transactions
                                            ProducerPerformance with and without transactions, against Kafka; implies
                                            --no-publish, and takes less than 10 minutes with --rounds 3
                          fsync             batched sends against Kafka with fsync and TLS
-                         kafka-tools-fsync ProducerPerformance against Kafka with fsync and TLS
                          remoting          single sends of the RocketMQ remoting client, 1 KiB and 10 B, against RocketMQ
+                                           in Controller mode, with and without SYNC_FLUSH
                          consume-remoting  send, consume and acknowledge with that client, against RocketMQ
                          consume-grpc      the same with the RocketMQ gRPC client
+                         rocketmq-tuning   consume-remoting on RocketMQ alone, with and without each of --tunings; implies
+                                           --no-publish, and takes about 12 minutes with --rounds 3
                          queues            50,000 queues against 8 queues, chosen by the producer and in turn
                          leader-kill       scripts/bench-failover.sh with one leader kill per round; for RabbitMQ, the part failover
                          fifo-pause        the same on Argosy only
@@ -40,6 +47,8 @@ The published parts take about three hours on two cores, and need 12 GiB of memo
   --systems S,...      measure only argosy and these of kafka, rocketmq and rabbitmq (default: all)
   --baseline BUILD     also measure another Argosy: a built checkout, or a commit, which is built once in DIR/commits. The
                        parts from kafka-tools to remoting and the last three omit it, and its results are not published
+  --tunings T,...      up to five candidates for rocketmq-tuning, each of one or more tunings joined with +; see
+                       print_tuning in benchmarks/systems/rocketmq.sh (default: all tunings, in five candidates)
   --warm-up-percent N  shorten only the warm-ups to N percent, which favors the systems that warm up fastest
   --rounds N           rounds per workload (default 5)
   --time-percent N     shorten all runs to N percent to try the command out; implies --no-publish
@@ -49,6 +58,7 @@ The published parts take about three hours on two cores, and need 12 GiB of memo
 
 RabbitMQ must be installed: put rabbitmq-server on PATH, or set BENCH_RABBITMQ_BIN to its directory.
 Argosy's client is the shaded jar that applications use. BENCH_CLIENT=plain measures the unshaded classes instead.
+BENCH_ROCKETMQ_TUNING replaces RocketMQ's published tuning, and implies --no-publish.
 
 Each result is appended to DIR/comparison.jsonl at once. A failed run does not stop the others, and makes the script
 exit with code 1. A part that you run again replaces its earlier results, unless it completes fewer rounds. Results of
@@ -115,9 +125,11 @@ list_rows() {
   read_table configurations | awk -F '|' '$4 { printf "  %-25s THROUGHPUT: %s%s\n", $1, $4, $5 ? "; LATENCY: " $5 : "" }'
 }
 
-parts=throughput,latency,consume,end-to-end,kafka-tools,fsync,kafka-tools-fsync,remoting,consume-remoting,consume-grpc,queues,delay
+parts=throughput,latency,consume,end-to-end,kafka-tools,fsync,remoting,consume-remoting,consume-grpc,queues,delay
 dir=$PWD/data/bench selected=kafka,rocketmq,rabbitmq rounds=5 baseline='' publish=yes options=()
 rows='' against='' only='' report=no durations=() quick='' quick_options=() other_option=''
+tunings=majority+large-transfers,many-threads,spin-lock,no-index+zero-copy,warm-files+store-pool has_tunings_option=no
+[ -z "${BENCH_ROCKETMQ_TUNING:-}" ] || publish=no
 while [ $# -gt 0 ]; do
   [[ $1 =~ ^--(quick|baseline|warm-up|seconds|c2|profile|dir|no-publish)$ ]] || other_option=$1
   case $1 in
@@ -137,6 +149,7 @@ while [ $# -gt 0 ]; do
     --time-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); publish=no; shift 2 ;;
     --warm-up-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --systems) need "$1" "comma-separated names" "${2:-}"; selected=$2; shift 2 ;;
+    --tunings) need "$1" "comma-separated names" "${2:-}"; tunings=$2 has_tunings_option=yes; shift 2 ;;
     --no-publish) publish=no; shift ;;
     --publish-only) parts=''; shift ;;
     -h | --help) usage; exit 0 ;;
@@ -170,12 +183,19 @@ add_part() {
 set -f
 for part in ${parts//,/ }; do
   case $part in
-    throughput | throughput-1k | throughput-10 | latency | fsync) add_part kafka ;;
-    kafka-tools | kafka-tools-fsync) add_part kafka; configurations+=' argosy-kafka' ;;
+    throughput | throughput-1k | throughput-10 | latency | backlog | fsync) add_part kafka ;;
+    kafka-tools | kafka-producer | kafka-consumer) add_part kafka; configurations+=' argosy-kafka' ;;
+    kafka-tools-fsync) part=kafka-producer; add_part kafka; configurations+=' argosy-kafka' ;;
     kafka-transactions) add_part kafka; configurations+=' argosy-kafka' publish=no ;;
     consume | end-to-end | delay) add_part kafka rabbitmq ;;
     remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;
     consume-grpc) add_part rocketmq; configurations+=' argosy-official' ;;
+    rocketmq-tuning)
+      [[ $tunings =~ ^[a-z+-]+(,[a-z+-]+){0,4}$ ]] || reject "--tunings takes one to five candidates, not '$tunings'"
+      BENCH_WORK=$dir benchmarks/systems/rocketmq.sh check-tuning "${tunings//,/+}" || exit 2
+      add_part rocketmq
+      options+=(--tunings "none,$tunings")
+      publish=no ;;
     leader-kill) failover_systems=argosy,$selected ;;
     fifo-pause) failover_systems=${failover_systems:-argosy} ;;
     queues) add_part ;;
@@ -193,6 +213,7 @@ for part in ${parts//,/ }; do
   esac
 done
 set +f
+[[ $has_tunings_option = no || ,$parts, = *,rocketmq-tuning,* ]] || reject "--tunings needs the part rocketmq-tuning"
 case $quick in
   *kafka*) configurations=argosy-kafka ;;
   *remoting*) configurations=argosy-classic ;;
@@ -228,8 +249,12 @@ fi
 
 export BENCH_WORK=$dir
 delete_clusters() {
-  local system
+  local system cluster
   for system in kafka rocketmq rabbitmq argosy; do "benchmarks/systems/$system.sh" wipe || true; done
+  for cluster in "$dir"/{kafka,rocketmq,argosy}-[1-7]; do
+    system=$(basename "${cluster%-*}")
+    [ ! -d "$cluster" ] || BENCH_INSTANCE=${cluster##*-} "benchmarks/systems/$system.sh" wipe || true
+  done
   BENCH_BASELINE=$PWD benchmarks/systems/argosy.sh wipe || true
   rm -rf "$dir"/builds/{argosy,baseline}
 }

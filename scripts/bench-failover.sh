@@ -12,7 +12,7 @@ Usage: scripts/bench-failover.sh [--parts PART,...] [--trials N] [OPTION...]
   --parts P,...     the measurements (default: argosy)
                       argosy       pauses, loss and order of all client families at once; about 45 s per trial
                       machines     the same with three broker groups on three machines, and the failure kill-machine
-                      rocketmq     the same with RocketMQ's brokers and clients
+                      rocketmq     the same with RocketMQ's brokers in Controller mode, and its clients
                       kafka        the same with Kafka's brokers and clients
                       overload     goodput under three times the sustainable load, and the time to recover
                       connections  a leader kill with thousands of clients, alternating with --baseline
@@ -137,11 +137,11 @@ measure() {
   run_program "failover.$1" "${@:2}" --dir "$dir" --commit "$commit" --machine "$machine" || report_failure
 }
 
-# measure_pauses DEFAULT_TRIALS DEFAULT_FAILURES
+# measure_pauses DEFAULT_TRIALS DEFAULT_FAILURES [OPTION...]
 measure_pauses() {
   local selected=${failures:-$2}
   measure PauseBenchmark --system "$part" --trials "${trials:-$1}" --failures "${selected//-/_}" \
-    --max-seconds "$max_seconds" --rest "$rest" --families "${pause_families//-/_}"
+    --max-seconds "$max_seconds" --rest "$rest" --families "${pause_families//-/_}" "${@:3}"
 }
 
 # measure_connections CHECKOUT LABEL: runs the load of scripts/connections.sh, whose limits and exit code do not apply here.
@@ -163,7 +163,9 @@ for part in ${parts//,/ }; do
   case $part in
     argosy) measure_pauses 10 kill-leader,kill-follower,freeze-leader,freeze-follower,cut-leader,cut-follower ;;
     machines) measure_pauses 3 kill-machine ;;
-    rocketmq | kafka) measure_pauses 3 kill-leader,freeze-leader ;;
+    # A tuning for throughput could lose acknowledged messages in a failover.
+    rocketmq) BENCH_ROCKETMQ_TUNING=none measure_pauses 3 kill-leader,freeze-leader --mode Controller ;;
+    kafka) measure_pauses 3 kill-leader,freeze-leader ;;
     overload)
       for _ in $(seq "${trials:-1}"); do
         for family in ${families//,/ }; do measure OverloadRecoveryBenchmark --client "${family//-/_}"; done

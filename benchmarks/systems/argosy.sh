@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
 # Argosy: a name server and three replicas as scripts/cluster.sh starts them.
-# Variants: fsync (default), async (flush: async).
+# Variants: fsync (default), async (flush: async), async-plaintext (also no TLS between replicas, like Kafka's defaults).
 . "$(dirname "$0")/common.sh"
 unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
-work=$BENCH_WORK/argosy base=24300 checkout=$home
+work=$BENCH_WORK/argosy$instance_suffix base=$((24300 + port_offset)) checkout=$home
 # BENCH_BASELINE names another built checkout. Its servers and its client run with this checkout's load generator.
 if [ -n "${BENCH_BASELINE:-}" ]; then work=$BENCH_WORK/baseline base=24500 checkout=$BENCH_BASELINE; fi
 # BENCH_BUILD names one of the two builds that the quick comparison has copied.
 if [ -n "${BENCH_BUILD:-}" ]; then work=$BENCH_WORK/$BENCH_BUILD base=$BENCH_BASE_PORT checkout=$BENCH_WORK/builds/$BENCH_BUILD; fi
 cluster() { local command=$1; shift; "$checkout/scripts/cluster.sh" "$command" "$@" --dir "$work" --base-port "$base"; }
 export ARGOSY_PROFILE=none ARGOSY_ENDPOINTS=127.0.0.1:$base ARGOSY_SECRET_FILE=$work/cluster.secret
-if [ -f "$work/variant" ]; then ARGOSY_FLUSH=$(cat "$work/variant"); export ARGOSY_FLUSH; fi
+export_variant_settings() {
+  export ARGOSY_FLUSH=${1%-plaintext}
+  if [[ $1 = *-plaintext ]]; then export ARGOSY_PEER_PLAINTEXT=true; fi
+}
 kafka_endpoints=127.0.0.1:$((base + 10)),127.0.0.1:$((base + 20)),127.0.0.1:$((base + 30))
 
 is_ready() (
@@ -28,8 +31,9 @@ case ${1:-} in
     "$0" wipe
     mkdir -p "$work"
     echo "${2:?variant}" >"$work/variant"
+    export_variant_settings "$2"
     # Three replicas share the disk, so each retains 4 GiB by default, as Kafka's topics do.
-    ARGOSY_FLUSH=$2 ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster start >/dev/null
+    ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster start >/dev/null
     ;;
   stop) [ ! -f "$work/cluster.env" ] || cluster stop >/dev/null ;;
   wipe)
@@ -41,7 +45,10 @@ case ${1:-} in
     cluster wipe >/dev/null
     ;;
   kill) cluster kill "$2" >/dev/null ;;
-  restart) ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster restart "$2" >/dev/null ;;
+  restart)
+    export_variant_settings "$(cat "$work/variant")"
+    ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster restart "$2" >/dev/null
+    ;;
   create-topic)
     type=normal
     [ "${4:-}" != fifo ] || type=fifo

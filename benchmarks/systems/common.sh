@@ -9,6 +9,7 @@
 #   endpoints FAMILY     prints the addresses for a constant of ClientFamily
 #   pid N                prints the process ID of a replica
 #   await-healthy        waits until all replicas serve, and prints the leader
+# BENCH_INSTANCE, from 1 to 7, selects a further cluster of Argosy, Kafka or RocketMQ, in $BENCH_WORK/SYSTEM-INSTANCE.
 # Processes are stopped only by the IDs in their PID files.
 set -euo pipefail
 home=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -17,6 +18,7 @@ self=$home/benchmarks/systems/$(basename "$0")
 mkdir -p "$BENCH_WORK"
 BENCH_WORK=$(cd "$BENCH_WORK" && pwd)
 export BENCH_WORK
+instance_suffix=${BENCH_INSTANCE:+-$BENCH_INSTANCE} port_offset=$((1000 * ${BENCH_INSTANCE:-0}))
 
 java=java
 [ -n "${JAVA_HOME:-}" ] && java=$JAVA_HOME/bin/java

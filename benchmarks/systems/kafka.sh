@@ -3,12 +3,13 @@
 # Variants: default; fsync (log.flush.interval.messages=1, which is the topic setting flush.messages=1 for all topics);
 # fsync-tls (also TLS between replicas, as Argosy has).
 . "$(dirname "$0")/common.sh"
-work=$BENCH_WORK/kafka pids=$work/pids data=$work/data
+work=$BENCH_WORK/kafka$instance_suffix
+pids=$work/pids data=$work/data lib=$BENCH_WORK/kafka/lib
 # With BENCH_HOSTS, each node runs on a host of hosts.sh.
 host() { if [ -n "${BENCH_HOSTS:-}" ]; then echo "10.77.0.$1"; else echo 127.0.0.1; fi; }
-port() { echo $((24091 + $1)); }
-peer() { echo $((24141 + $1)); }
-controller() { echo $((24191 + $1)); }
+port() { echo $((24091 + port_offset + $1)); }
+peer() { echo $((24141 + port_offset + $1)); }
+controller() { echo $((24191 + port_offset + $1)); }
 endpoints=$(host 1):$(port 1),$(host 2):$(port 2),$(host 3):$(port 3)
 
 configure() {
@@ -65,18 +66,18 @@ start_node() {
   local n=$1
   configure "$n"
   if [ ! -f "$data/$n/meta.properties" ]; then
-    "$java" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -cp "$work/lib/*" kafka.tools.StorageTool format \
+    "$java" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -cp "$lib/*" kafka.tools.StorageTool format \
       -t MkU3OEVBNTcwNTJENDM2Qg -c "$work/conf/$n.properties" >>"$work/logs/format.log" 2>&1
   fi
   # Heap and collector as in Kafka's own start script.
   launch "kafka-$n" "$work/logs/$n.log" ${BENCH_HOSTS:+ip netns exec "mq$n"} "$java" -Xms1g -Xmx1g -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -Djava.awt.headless=true \
     -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -Dorg.slf4j.simpleLogger.showDateTime=true \
-    -cp "$work/lib/*" kafka.Kafka "$work/conf/$n.properties"
+    -cp "$lib/*" kafka.Kafka "$work/conf/$n.properties"
 }
 
 topics() {
-  "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$work/lib/*" \
+  "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$lib/*" \
     org.apache.kafka.tools.TopicCommand --bootstrap-server "$endpoints" "$@"
 }
 
@@ -112,7 +113,7 @@ case ${1:-} in
     shift
     # shellcheck disable=SC2086
     exec "$java" $client_flags -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
-      -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
+      -cp "$(bench_path):$BENCH_WORK/kafka/classes:$lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
       --driver kafka --endpoints "$endpoints" --pids "$pids" --control "$self"
     ;;
   *) sed -n '2,4p' "$0" >&2; exit 2 ;;

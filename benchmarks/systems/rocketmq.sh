@@ -1,44 +1,123 @@
 #!/usr/bin/env bash
-# Apache RocketMQ 5: one DLedger group of three brokers and a name server.
-# Variants: dledger; proxy (with its gRPC proxy in cluster mode, as a separate process, for the RocketMQ gRPC client).
+# Apache RocketMQ 5: one group of three brokers in Controller mode, and a name server that includes the controller.
+# Variants: controller; sync-flush (SYNC_FLUSH); proxy (with its gRPC proxy in cluster mode, as a separate process, for the
+# RocketMQ gRPC client); dledger (the deprecated DLedger mode, whose results are not published).
 # `single VERSION COMMAND...` runs a command beside one small broker, in a network namespace that has only loopback.
 # `pair VERSION COMMAND...` does the same with two small brokers, g1 and g2, and with orderMessageEnable.
 . "$(dirname "$0")/common.sh"
-work=$BENCH_WORK/rocketmq pids=$work/pids data=$work/data
-namesrv=24400 grpc=24481
-port() { echo $((24400 + 10 * $1)); }
-peer() { echo $((24400 + 10 * $1 + 5)); }
+work=$BENCH_WORK/rocketmq$instance_suffix
+pids=$work/pids data=$work/data lib=$BENCH_WORK/rocketmq/lib
+namesrv=$((24400 + port_offset))
+controller=$((namesrv + 5)) grpc=$((namesrv + 81))
+port() { echo $((namesrv + 10 * $1)); }
+peer() { echo $((namesrv + 10 * $1 + 5)); }
 export ROCKETMQ_HOME=$work/home
 jvm=(-server -XX:+IgnoreUnrecognizedVMOptions -XX:-UseBiasedLocking -XX:-OmitStackTraceInFastThrow
   --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED
   --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED
   -Djava.io.tmpdir="$work/tmp")
 
+# The tunings of the published results, joined with +. benchmarks/README.md lists them among its settings.
+published_tuning=none
+tuning=${BENCH_ROCKETMQ_TUNING:-$published_tuning}
+
+# print_tuning NAME: prints settings that replace those of print_controller_settings. With each of them, a send is still
+# acknowledged only after another broker has received it.
+print_tuning() {
+  case $1 in
+    none) ;;
+    majority) printf '%s\n' allAckInSyncStateSet=false inSyncReplicas=2 ;;
+    large-transfers) echo haTransferBatchSize=1048576 ;;
+    many-threads) echo sendMessageThreadPoolNums=16 ;;
+    spin-lock) printf '%s\n' useReentrantLockWhenPutMessage=false sendMessageThreadPoolNums=1 ;;
+    no-index) echo messageIndexEnable=false ;;
+    zero-copy) echo transferMsgByHeap=false ;;
+    warm-files) echo warmMapedFileEnable=true ;;
+    # Only data that has left the pool is replicated, so without the last setting a small send would wait for a timer.
+    store-pool) printf '%s\n' transientStorePoolEnable=true transientStorePoolSize=4 commitCommitLogLeastPages=0 ;;
+    *) echo "there is no RocketMQ tuning '$1'; see print_tuning in $self" >&2; return 1 ;;
+  esac
+}
+
+# print_controller_settings N VARIANT
+print_controller_settings() {
+  local name retained_share
+  # RocketMQ has no size limit, but deletes its oldest files above a share of the file system, which three brokers divide.
+  retained_share=$(df -Pk "$data" | LC_ALL=C awk 'NR == 2 { printf "%.6f", 3 * 4 * 1048576 / ($3 + $4) }')
+  cat <<EOF
+enableControllerMode=true
+controllerAddr=127.0.0.1:$controller
+brokerId=-1
+brokerRole=SLAVE
+brokerIP2=127.0.0.1
+haListenPort=$(peer "$1")
+allAckInSyncStateSet=true
+minInSyncReplicas=2
+# Each broker retains 4 GiB, as those of Argosy and Kafka do.
+replicasPerDiskPartition=3
+logicalDiskSpaceCleanForciblyThreshold=$retained_share
+# By default, a send that has waited for 200 ms is rejected. This is the client's timeout.
+waitTimeMillsInSendQueue=3000
+EOF
+  [ "$2" != sync-flush ] || echo flushDiskType=SYNC_FLUSH
+  for name in ${tuning//+/ }; do
+    # With SYNC_FLUSH, nothing would move the data from the pool to the file.
+    [ "$2 $name" = "sync-flush store-pool" ] || print_tuning "$name"
+  done
+}
+
+# print_dledger_settings N
+# enableBatchPush, which is off by default, is 2 to 4.5 times as fast. This mode ignores flushDiskType: a timer
+# flushes every 10 ms, and no client waits for it.
+print_dledger_settings() {
+  cat <<EOF
+enableDLegerCommitLog=true
+dLegerGroup=RaftNode00
+dLegerPeers=n1-127.0.0.1:$(peer 1);n2-127.0.0.1:$(peer 2);n3-127.0.0.1:$(peer 3)
+dLegerSelfId=n$1
+sendMessageThreadPoolNums=16
+enableBatchPush=true
+EOF
+}
+
+is_dledger() { [ "$(cat "$work/variant")" = dledger ]; }
+
 start_node() {
   local n=$1
   mkdir -p "$work/conf" "$work/home/$n"
-  # enableBatchPush, which is off by default, is 2 to 4.5 times as fast. This mode ignores flushDiskType: a timer
-  # flushes every 10 ms, and no client waits for it.
   cat >"$work/conf/$n.conf" <<EOF
 brokerClusterName=RaftCluster
 brokerName=RaftNode00
 brokerIP1=127.0.0.1
+bindAddress=127.0.0.1
 listenPort=$(port "$n")
 namesrvAddr=127.0.0.1:$namesrv
 storePathRootDir=$data/$n
 storePathCommitLog=$data/$n/commitlog
-enableDLegerCommitLog=true
-dLegerGroup=RaftNode00
-dLegerPeers=n1-127.0.0.1:$(peer 1);n2-127.0.0.1:$(peer 2);n3-127.0.0.1:$(peer 3)
-dLegerSelfId=n$n
-sendMessageThreadPoolNums=16
 mappedFileSizeCommitLog=268435456
-enableBatchPush=true
-flushDiskType=ASYNC_FLUSH
 autoCreateTopicEnable=false
 EOF
-  launch "rocketmq-$n" "$work/logs/$n.log" "$java" -XX:+UseG1GC -Xms1g -Xmx1g -XX:MaxDirectMemorySize=1g "${jvm[@]}" \
-    -Duser.home="$work/home/$n" -cp "$work/lib/*" org.apache.rocketmq.broker.BrokerStartup -c "$work/conf/$n.conf"
+  if is_dledger; then
+    print_dledger_settings "$n"
+  else
+    print_controller_settings "$n" "$(cat "$work/variant")"
+  fi >>"$work/conf/$n.conf"
+  launch "rocketmq-$n" "$work/logs/$n.log" "$java" -XX:+UseG1GC -Xms1g -Xmx1g -XX:MaxDirectMemorySize=2g "${jvm[@]}" \
+    -Duser.home="$work/home/$n" -cp "$lib/*" org.apache.rocketmq.broker.BrokerStartup -c "$work/conf/$n.conf"
+}
+
+start_namesrv() {
+  printf 'listenPort=%s\nbindAddress=127.0.0.1\n' $namesrv >"$work/conf/namesrv.conf"
+  is_dledger || cat >>"$work/conf/namesrv.conf" <<EOF
+enableControllerInNamesrv=true
+controllerDLegerGroup=controller
+controllerDLegerPeers=n0-127.0.0.1:$controller
+controllerDLegerSelfId=n0
+controllerStorePath=$data/controller
+EOF
+  launch rocketmq-namesrv "$work/logs/namesrv.log" "$java" -Xms256m -Xmx256m "${jvm[@]}" -Duser.home="$work/home/namesrv" \
+    -cp "$lib/*" org.apache.rocketmq.namesrv.NamesrvStartup -c "$work/conf/namesrv.conf"
+  wait_port $namesrv "$work/logs/namesrv.log"
 }
 
 small=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${jvm[@]}")
@@ -103,7 +182,7 @@ start_single() {
 
 # start_proxy [CLUSTER JVM_OPTION...]
 start_proxy() {
-  [ $# -gt 0 ] || set -- RaftCluster -XX:+UseG1GC -Xms1g -Xmx1g -XX:MaxDirectMemorySize=1g "${jvm[@]}" -cp "$work/lib/*"
+  [ $# -gt 0 ] || set -- RaftCluster -XX:+UseG1GC -Xms1g -Xmx1g -XX:MaxDirectMemorySize=1g "${jvm[@]}" -cp "$lib/*"
   mkdir -p "$work/home/conf"
   cat >"$work/conf/proxy.json" <<EOF
 {
@@ -123,22 +202,18 @@ EOF
 
 admin() {
   "$java" -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${jvm[@]}" -Duser.home="$work/home/admin" \
-    -cp "$work/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup "$@" -n 127.0.0.1:$namesrv
+    -cp "$lib/*" org.apache.rocketmq.tools.command.MQAdminStartup "$@" -n 127.0.0.1:$namesrv
 }
 
-# Waits until the group has a leader and the name server knows it.
-wait_master() {
-  local left=60
+# In Controller mode, the master waits only for the brokers that the controller lists as in sync.
+all_are_in_sync() {
   # A variable and not a pipe: grep -q would end it early, which counts as a failure.
-  while ! grep -q " 0 .*127.0.0.1:" <<<"$(admin clusterList 2>/dev/null)"; do
-    left=$((left - 1))
-    [ $left -gt 0 ] || { echo "no master; see $work/logs" >&2; return 1; }
-    sleep 1
-  done
+  is_dledger || grep -q 'SyncStateSetNums.3' <<<"$(admin getSyncStateSet -a 127.0.0.1:$controller -b RaftNode00 2>/dev/null)"
 }
 
-# Prints the master. Fails unless the name server lists all three brokers.
+# Prints the master. Fails unless all three brokers are in sync, and the name server lists them.
 healthy_leader() {
+  all_are_in_sync || return 1
   admin clusterList 2>/dev/null | awk -v base=$namesrv '$2 == "RaftNode00" {
       brokers++
       if ($3 == 0) { split($4, address, ":"); leader = (address[2] - base) / 10 }
@@ -150,19 +225,23 @@ names="rocketmq-1 rocketmq-2 rocketmq-3 rocketmq-proxy rocketmq-namesrv"
 case ${1:-} in
   prepare) fetch_peer rocketmq; fetch_peer official ;;
   start)
+    [[ ${2:-} =~ ^(controller|sync-flush|proxy|dledger)$ ]] || { echo "there is no RocketMQ variant '${2:-}'" >&2; exit 2; }
+    # The replication and controller ports ignore bindAddress, and listen on all interfaces.
+    if [ "${BENCH_NAMESPACE:-}" != "$(readlink /proc/self/ns/net)" ]; then
+      echo "RocketMQ would listen on all interfaces, so it needs the network namespace that the benchmark scripts create" >&2
+      exit 1
+    fi
     "$0" wipe
     mkdir -p "$work/logs" "$work/conf" "$work/tmp" "$data"
-    echo "${2:?variant}" >"$work/variant"
-    require_ports_free $namesrv $grpc "$(port 1)" "$(port 2)" "$(port 3)" "$(peer 1)" "$(peer 2)" "$(peer 3)"
-    echo "listenPort=$namesrv" >"$work/conf/namesrv.conf"
-    launch rocketmq-namesrv "$work/logs/namesrv.log" "$java" -Xms256m -Xmx256m "${jvm[@]}" -Duser.home="$work/home/namesrv" \
-      -cp "$work/lib/*" org.apache.rocketmq.namesrv.NamesrvStartup -c "$work/conf/namesrv.conf"
-    wait_port $namesrv "$work/logs/namesrv.log"
+    echo "$2" >"$work/variant"
+    require_ports_free $namesrv $controller $grpc "$(port 1)" "$(port 2)" "$(port 3)" "$(peer 1)" "$(peer 2)" "$(peer 3)"
+    start_namesrv
     for n in 1 2 3; do start_node $n; done
     for n in 1 2 3; do wait_port "$(port $n)" "$work/logs/$n.log"; done
-    wait_master
+    retry healthy_leader >/dev/null
     if [ "$2" = proxy ]; then start_proxy; fi
     ;;
+  check-tuning) for name in ${2//+/ }; do print_tuning "$name" >/dev/null; done ;;
   proxy) start_proxy ;;
   single | pair)
     layout=$1
@@ -214,9 +293,9 @@ case ${1:-} in
     # shellcheck disable=SC2086
     exec "$java" $client_flags -Drocketmq.serialize.type=ROCKETMQ -Drocketmq.client.logRoot="$work/logs/client" \
       -Drocketmq.client.logLevel=ERROR -Duser.home="$work/home/client" \
-      -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
+      -cp "$(bench_path):$BENCH_WORK/rocketmq/classes:$lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
       --driver rocketmq --endpoints 127.0.0.1:$namesrv --pids "$pids" --control "$self" \
       -O brokerPorts="$(port 1),$(port 2),$(port 3)"
     ;;
-  *) sed -n '2,5p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,6p' "$0" >&2; exit 2 ;;
 esac

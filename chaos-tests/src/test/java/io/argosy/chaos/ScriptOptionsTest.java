@@ -46,6 +46,7 @@ class ScriptOptionsTest {
             bench-compare.sh --parts x    | there is no part 'x'
             bench-compare.sh --quick x    | there is no workload 'x'
             bench-compare.sh --quick send | --quick needs --baseline, such as --baseline HEAD
+            bench-compare.sh --tunings x  | --tunings needs the part rocketmq-tuning
             bench-compare.sh --profile    | --profile needs --quick
             bench-compare.sh --baseline x | --baseline takes a built checkout or a commit, not 'x'
             bench-compare.sh --systems x  | there is no system 'x'

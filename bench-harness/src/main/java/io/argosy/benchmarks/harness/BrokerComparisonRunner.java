@@ -1,12 +1,15 @@
 package io.argosy.benchmarks.harness;
 
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY_ASYNC;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.MACHINE;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.RABBITMQ;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ_PROXY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ_SYNC_FLUSH;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ_TUNING_PREFIX;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_BASELINE;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES;
 
@@ -16,7 +19,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -35,23 +37,34 @@ final class BrokerComparisonRunner {
 
     /** Groups of workloads that can be run separately, in the order in which they run. */
     enum Part {
-        /** The first workload of {@link #THROUGHPUT} alone. */
         THROUGHPUT_1K,
-        /** The last workload of {@link #THROUGHPUT} alone. */
-        THROUGHPUT_10,
         THROUGHPUT,
+        THROUGHPUT_10,
         LATENCY,
+        BACKLOG,
         CONSUME,
         END_TO_END,
+        KAFKA_PRODUCER,
         KAFKA_TOOLS,
+        KAFKA_CONSUMER,
         KAFKA_TRANSACTIONS,
         FSYNC,
-        KAFKA_TOOLS_FSYNC,
         REMOTING,
         CONSUME_REMOTING,
         CONSUME_GRPC,
+        ROCKETMQ_TUNING,
         QUEUES,
-        DELAY
+        DELAY;
+
+        /** Returns this part, and the parts that it includes but that can also be run alone. */
+        private Stream<Part> withIncludedParts() {
+            return switch (this) {
+                case THROUGHPUT -> Stream.of(THROUGHPUT_1K, this, THROUGHPUT_10);
+                case LATENCY -> Stream.of(this, BACKLOG);
+                case KAFKA_TOOLS -> Stream.of(KAFKA_PRODUCER, this, KAFKA_CONSUMER);
+                default -> Stream.of(this);
+            };
+        }
     }
 
     /** Stores a line of the result file. */
@@ -105,6 +118,10 @@ final class BrokerComparisonRunner {
     /** The same, if the new workload runs other code, such as that of a consumer or for much smaller messages. */
     private static final WarmUpPolicy MEDIUM_WARM_UP = WarmUpPolicy.atLeast(45);
 
+    /** Four clusters share the disk, so Kafka deletes its segments earlier. It deletes as many, of the same size. */
+    private static final Workload TUNED_PRODUCER_TOOL =
+            ComparisonClients.kafkaTools("producer-tool").withOption("retention", "segment");
+
     private final Map<String, ComparedSystem> systems;
     private final Callable<Double> diskMegabytesPerSecond;
     private final ReplicaDelay replicaDelay;
@@ -130,49 +147,45 @@ final class BrokerComparisonRunner {
 
     /** Runs the given groups of workloads, and then stops all systems. */
     void run(List<Part> parts) throws IOException, InterruptedException {
-        for (Part part : parts.stream().distinct().sorted().toList()) {
+        List<Part> selected = parts.stream()
+                .flatMap(Part::withIncludedParts)
+                .distinct()
+                .sorted()
+                .toList();
+        for (Part part : selected) {
             switch (part) {
                 case THROUGHPUT_1K -> measureLargeBatchedSends();
+                case THROUGHPUT -> measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_100, 100);
                 case THROUGHPUT_10 -> measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_10, 10);
-                case THROUGHPUT -> {
-                    if (!parts.contains(Part.THROUGHPUT_1K)) {
-                        measureLargeBatchedSends();
-                    }
-                    measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_100, 100);
-                    if (!parts.contains(Part.THROUGHPUT_10)) {
-                        measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_10, 10);
-                    }
-                }
                 case LATENCY -> measureLatency();
+                case BACKLOG -> measureBacklog();
                 case CONSUME ->
                     measureOnNewTopic(
                             ComparisonWorkload.CONSUME,
                             candidates(ComparisonClients::consumed, KAFKA, ARGOSY, RABBITMQ, SYSTEM_ARGOSY_BASELINE));
                 case END_TO_END ->
                     measureEndToEnd(ComparisonWorkload.END_TO_END, ARGOSY, RABBITMQ, KAFKA, SYSTEM_ARGOSY_BASELINE);
-                case KAFKA_TOOLS -> {
-                    List<Candidate> servers = candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA);
-                    measureProducerTool(ComparisonWorkload.PRODUCER_TOOL, servers, ComparisonClients::kafkaTools);
+                case KAFKA_PRODUCER ->
                     measureProducerTool(
-                            ComparisonWorkload.PRODUCER_TOOL_DEFAULTS,
-                            servers,
-                            ComparisonClients::kafkaToolsWithDefaults);
-                    measureConsumerTool();
+                            ComparisonWorkload.PRODUCER_TOOL,
+                            candidates(name -> TUNED_PRODUCER_TOOL, ARGOSY, KAFKA, ARGOSY_ASYNC, KAFKA_FSYNC));
+                case KAFKA_TOOLS -> measureProducerToolWithDefaults();
+                case KAFKA_CONSUMER -> {
+                    measureConsumerTool(ComparisonWorkload.CONSUMER_TOOL, ComparisonClients.kafkaTools("tool-backlog"));
+                    measureConsumerTool(
+                            ComparisonWorkload.CONSUMER_TOOL_GROUPS,
+                            ComparisonClients.kafkaToolsWithThreeGroups("tool-backlog-groups"));
+                    measureConsumerTool(
+                            ComparisonWorkload.CONSUMER_TOOL_DEFAULTS,
+                            ComparisonClients.kafkaToolsWithDefaults("tool-backlog-defaults"));
                 }
                 case KAFKA_TRANSACTIONS -> measureTransactions();
-                case FSYNC -> measureOnNewTopic(ComparisonWorkload.THROUGHPUT_FSYNC, fsyncCandidates());
-                case KAFKA_TOOLS_FSYNC ->
-                    measureProducerTool(
-                            ComparisonWorkload.PRODUCER_TOOL_FSYNC, fsyncCandidates(), ComparisonClients::kafkaTools);
-                case REMOTING -> measureSingleSends();
-                case CONSUME_REMOTING ->
+                case FSYNC ->
                     measureOnNewTopic(
-                            ComparisonWorkload.CONSUME_REMOTING,
-                            candidates(
-                                    name -> ComparisonClients.consumed(ROCKETMQ),
-                                    ARGOSY,
-                                    ROCKETMQ,
-                                    SYSTEM_ARGOSY_BASELINE));
+                            ComparisonWorkload.THROUGHPUT_FSYNC,
+                            candidates(name -> ComparisonClients.batched(name, "fsync", 3), ARGOSY, KAFKA_FSYNC));
+                case REMOTING -> measureSingleSends();
+                case CONSUME_REMOTING -> measureRemotingConsumer();
                 case CONSUME_GRPC ->
                     measureOnNewTopic(
                             ComparisonWorkload.CONSUME_GRPC,
@@ -181,6 +194,7 @@ final class BrokerComparisonRunner {
                                     ARGOSY,
                                     ROCKETMQ_PROXY,
                                     SYSTEM_ARGOSY_BASELINE));
+                case ROCKETMQ_TUNING -> measureRocketMqTunings();
                 case QUEUES -> {
                     // A new cluster, because the topics of earlier parts would share the log.
                     stopAllExcept(ComparisonWorkload.MANY_QUEUES_ANY, List.of());
@@ -212,10 +226,30 @@ final class BrokerComparisonRunner {
         return switch (name) {
             // Erlang compiles code when it loads it.
             case RABBITMQ -> SHORT_WARM_UP;
-            // The CPU time per message stays level for minutes before it falls by half.
-            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.between(600, 900);
+            // The CPU time per message can stay level for a minute or more before it falls again.
+            case ROCKETMQ, ROCKETMQ_SYNC_FLUSH -> WarmUpPolicy.between(300, 900);
+            case ROCKETMQ_PROXY -> WarmUpPolicy.between(400, 900);
             default -> WarmUpPolicy.atLeast(180);
         };
+    }
+
+    /** Replaces the warm-up of each candidate whose client and servers an earlier workload has already warmed up. */
+    private static List<Candidate> shortenWarmUpAfter(
+            Workload earlier, WarmUpPolicy warmUp, List<Candidate> candidates) {
+        List<Candidate> shortened = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            shortened.add(
+                    candidate.system.isWarmedUpFor(earlier) ? candidate.with(candidate.workload, warmUp) : candidate);
+        }
+        return shortened;
+    }
+
+    /** Deletes the topic of an earlier workload, if the system has run it. */
+    private static void deleteEarlierTopic(Candidate candidate, Workload earlier)
+            throws IOException, InterruptedException {
+        if (candidate.system.isWarmedUpFor(earlier)) {
+            candidate.system.run(LoadWorkerRequest.deleteTopic(earlier));
+        }
     }
 
     /** Returns the workload of batched 1 KiB messages, which is also the first warm-up for other send workloads. */
@@ -265,19 +299,21 @@ final class BrokerComparisonRunner {
         });
     }
 
-    private List<Candidate> fsyncCandidates() {
-        return candidates(name -> ComparisonClients.batched(name, "fsync", 3), ARGOSY, KAFKA_FSYNC);
+    private void measureProducerToolWithDefaults() throws IOException, InterruptedException {
+        Workload workload = ComparisonClients.kafkaToolsWithDefaults("producer-tool-defaults");
+        measureProducerTool(
+                ComparisonWorkload.PRODUCER_TOOL_DEFAULTS,
+                shortenWarmUpAfter(TUNED_PRODUCER_TOOL, MEDIUM_WARM_UP, candidates(name -> workload, ARGOSY, KAFKA)));
     }
 
-    /** @param servers their workloads only warm up the servers, unless an earlier part has already run them */
-    private void measureProducerTool(
-            ComparisonWorkload row, List<Candidate> servers, Function<String, Workload> toolOfTopic)
+    /** The tool itself is the warm-up, because Argosy's own client leaves its Kafka protocol handler cold. */
+    private void measureProducerTool(ComparisonWorkload row, List<Candidate> candidates)
             throws IOException, InterruptedException {
-        Workload workload = toolOfTopic.apply(row.name().toLowerCase(Locale.ROOT));
-        runAndDeleteTopics(row, servers, server -> workload, (server, round) -> {
-            warmUp(row, server);
-            server.system.run(LoadWorkerRequest.deleteTopic(server.workload));
-            warmUpAndMeasureProducing(row, server.with(workload, WarmUpPolicy.atLeast(40)), round, 8);
+        runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
+            if (round == 0) {
+                deleteEarlierTopic(candidate, batched(candidate.name));
+            }
+            warmUpAndMeasureProducing(row, candidate, round, 8);
         });
     }
 
@@ -298,9 +334,8 @@ final class BrokerComparisonRunner {
                 });
     }
 
-    private void measureConsumerTool() throws IOException, InterruptedException {
-        ComparisonWorkload row = ComparisonWorkload.CONSUMER_TOOL;
-        Workload backlog = ComparisonClients.kafkaTools("tool-backlog");
+    private void measureConsumerTool(ComparisonWorkload row, Workload backlog)
+            throws IOException, InterruptedException {
         runAndDeleteTopics(row, candidates(name -> backlog, ARGOSY, KAFKA), Candidate::workload, (candidate, round) -> {
             if (round == 0) {
                 candidate.system.run(
@@ -313,7 +348,8 @@ final class BrokerComparisonRunner {
     /** Reads the backlog once, or several times as a warm-up. */
     private void measureReading(ComparisonWorkload row, Candidate candidate, Workload backlog, int round)
             throws IOException, InterruptedException {
-        double reads = round > 0 ? 1 : WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor;
+        double warmUpReads = WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor / backlog.consumerGroups();
+        double reads = round > 0 ? 1 : warmUpReads;
         for (int i = 0; i < reads; i++) {
             measure(row, candidate, round, LoadWorkerRequest.drainBacklog(backlog));
         }
@@ -347,21 +383,30 @@ final class BrokerComparisonRunner {
         }
     }
 
-    /** Writing and deleting a backlog delays fsyncs on the shared disk, so the latency rounds all come first. */
-    private void measureLatency() throws IOException, InterruptedException {
+    private List<Candidate> pacedCandidates() {
         // Kafka runs first, so that the large topic from its throughput test is deleted early. That frees disk space
         // for BASELINE, the second Argosy version that this one is compared with.
-        List<Candidate> candidates =
-                candidates(ComparisonClients::paced, KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE).stream()
-                        .map(candidate -> candidate.with(candidate.workload, SHORT_WARM_UP))
-                        .toList();
+        return candidates(ComparisonClients::paced, KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE).stream()
+                .map(candidate -> candidate.with(candidate.workload, SHORT_WARM_UP))
+                .toList();
+    }
+
+    /** Warms up with batched sends, because the JIT compiler would need many minutes at a low rate. */
+    private void warmUpForLowRate(ComparisonWorkload row, Candidate candidate, int round)
+            throws IOException, InterruptedException {
+        Candidate batched = candidateWithBatchedWorkload(candidate.name);
+        warmUp(row, batched);
+        if (round == 0) {
+            candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
+            candidate.system.awaitIdle();
+        }
+    }
+
+    /** Writing and deleting a backlog delays fsyncs on the shared disk, so these rounds all precede {@link Part#BACKLOG}. */
+    private void measureLatency() throws IOException, InterruptedException {
+        List<Candidate> candidates = pacedCandidates();
         runInterleaved(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
-            Candidate batched = candidateWithBatchedWorkload(candidate.name);
-            warmUp(ComparisonWorkload.LATENCY, batched);
-            if (round == 0) {
-                candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
-                candidate.system.awaitIdle();
-            }
+            warmUpForLowRate(ComparisonWorkload.LATENCY, candidate, round);
             warmUpAndMeasureProducing(ComparisonWorkload.LATENCY, candidate, round, 6);
         });
         ComparisonWorkload equal = ComparisonWorkload.LATENCY_EQUAL_LINGERS;
@@ -370,8 +415,12 @@ final class BrokerComparisonRunner {
             Workload workload = ComparisonClients.pacedWithKafkasLinger(candidate.name);
             warmUpAndMeasureProducing(equal, candidate.with(workload, SHORT_WARM_UP), round, 6);
         });
-        runInterleaved(ComparisonWorkload.DRAIN, candidates, (candidate, round) -> {
-            warmUp(ComparisonWorkload.DRAIN, candidateWithBatchedWorkload(candidate.name));
+    }
+
+    private void measureBacklog() throws IOException, InterruptedException {
+        runInterleaved(ComparisonWorkload.DRAIN, pacedCandidates(), (candidate, round) -> {
+            warmUpForLowRate(ComparisonWorkload.DRAIN, candidate, round);
+            warmUp(ComparisonWorkload.LATENCY_DURING_DRAIN, candidate);
             Workload batched = batched(candidate.name);
             measureDrain(candidate, Workload.of(batched.driver(), batched.options(), "backlog" + round, 4), round);
         });
@@ -393,12 +442,41 @@ final class BrokerComparisonRunner {
     }
 
     private void measureSingleSends() throws IOException, InterruptedException {
-        List<Candidate> candidates = candidates(name -> ComparisonClients.singleRemotingSends(), ARGOSY, ROCKETMQ);
+        List<Candidate> candidates =
+                candidates(name -> ComparisonClients.singleRemotingSends(), ARGOSY, ROCKETMQ, ROCKETMQ_SYNC_FLUSH);
         runInterleaved(
                 ComparisonWorkload.SINGLE_SENDS,
                 candidates,
                 (candidate, round) -> warmUpAndMeasureProducing(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
         measureWithBodySize(ComparisonWorkload.SINGLE_SENDS_10, candidates, 10);
+    }
+
+    private void measureRemotingConsumer() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.CONSUME_REMOTING;
+        Workload sends = ComparisonClients.singleRemotingSends();
+        Workload consumed = ComparisonClients.consumed(ComparisonClients.REMOTING);
+        List<Candidate> candidates = shortenWarmUpAfter(
+                sends,
+                WarmUpPolicy.atLeast(120),
+                candidates(name -> consumed, ARGOSY, ROCKETMQ, SYSTEM_ARGOSY_BASELINE));
+        runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
+            if (round == 0) {
+                deleteEarlierTopic(candidate, sends);
+            }
+            warmUpAndMeasureProducing(row, candidate, round, 8);
+        });
+    }
+
+    /** These clusters use only the C1 compiler, so a short warm-up suffices. */
+    private void measureRocketMqTunings() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.ROCKETMQ_TUNING;
+        Workload consumed = ComparisonClients.consumed(ComparisonClients.REMOTING);
+        List<Candidate> candidates = systems.keySet().stream()
+                .filter(name -> name.startsWith(ROCKETMQ_TUNING_PREFIX))
+                .sorted()
+                .map(name -> new Candidate(name, system(name), consumed, WarmUpPolicy.between(25, 40)))
+                .toList();
+        runInterleaved(row, candidates, (candidate, round) -> warmUpAndMeasureProducing(row, candidate, round, 5));
     }
 
     private void measureManyQueues(ComparisonWorkload row, UnaryOperator<Workload> queueChoice)
@@ -486,7 +564,7 @@ final class BrokerComparisonRunner {
                 ComparisonMetricNames.SERVER_CPU_AFTER_RUN,
                 deferredSeconds * 1e6 / Objects.requireNonNull(metrics.get(ComparisonMetricNames.MESSAGES)));
         if (round > 0) {
-            recorder.record(Kind.ROUND, row, candidate.name, round, metrics, Map.of());
+            recordInEachRow(Kind.ROUND, row, candidate.name, round, metrics, Map.of());
         }
     }
 
@@ -517,7 +595,7 @@ final class BrokerComparisonRunner {
         var metrics = Map.of(ComparisonMetricNames.SECONDS, seconds, ComparisonMetricNames.WARM_UP_STABLE, stable);
         cpu.replaceAll(each -> Math.round(each * 100) / 100.0);
         var details = Map.of(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE, cpu.toString());
-        recorder.record(Kind.WARM_UP, row, candidate.name, 0, metrics, details);
+        recordInEachRow(Kind.WARM_UP, row, candidate.name, 0, metrics, details);
     }
 
     private void measureDisk(int round) throws IOException {
@@ -548,7 +626,20 @@ final class BrokerComparisonRunner {
     }
 
     private void recordFailure(ComparisonWorkload row, String name, int round, Exception failure) throws IOException {
-        recorder.record(Kind.FAILURE, row, name, round, Map.of(), Map.of("reason", failure.toString()));
+        recordInEachRow(Kind.FAILURE, row, name, round, Map.of(), Map.of("reason", failure.toString()));
+    }
+
+    private void recordInEachRow(
+            Kind kind,
+            ComparisonWorkload row,
+            String name,
+            int round,
+            Map<String, Double> metrics,
+            Map<String, String> details)
+            throws IOException {
+        for (ComparisonWorkload.RowEntry entry : row.entriesOf(name)) {
+            recorder.record(kind, entry.row(), entry.system(), round, metrics, details);
+        }
     }
 
     private ComparedSystem system(String name) {

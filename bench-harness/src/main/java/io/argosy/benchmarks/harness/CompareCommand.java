@@ -60,6 +60,9 @@ final class CompareCommand implements Callable<Integer> {
     @Option(names = "--systems", split = ",")
     private List<String> systemScripts = List.of();
 
+    @Option(names = "--tunings", split = ",")
+    private List<String> rocketMqTunings = List.of();
+
     @Option(names = "--publish")
     private boolean publish;
 
@@ -140,20 +143,24 @@ final class CompareCommand implements Callable<Integer> {
     }
 
     private Map<String, ComparedSystem> systems(Duration settleMax) {
-        Map<String, String> environment = Map.of("BENCH_WORK", directory.toString());
         Map<String, LocalBenchmarkCluster.Setup> setups = new HashMap<>();
-        setups.put(ComparisonResultLine.ARGOSY, clusterSetup("argosy", "fsync", environment, "argosy", false));
-        setups.put(ComparisonResultLine.KAFKA, clusterSetup("kafka", "default", environment, "kafka/pids", false));
-        setups.put(
-                ComparisonResultLine.ROCKETMQ, clusterSetup("rocketmq", "dledger", environment, "rocketmq/pids", true));
-        setups.put(
-                ComparisonResultLine.KAFKA_FSYNC, clusterSetup("kafka", "fsync-tls", environment, "kafka/pids", false));
-        setups.put(
-                ComparisonResultLine.ROCKETMQ_PROXY,
-                clusterSetup("rocketmq", "proxy", environment, "rocketmq/pids", true));
-        setups.put(
-                ComparisonResultLine.RABBITMQ,
-                clusterSetup("rabbitmq", "default", environment, "rabbitmq/pids", false));
+        setups.put(ComparisonResultLine.ARGOSY, instanceSetup("argosy", "fsync", 0, Map.of()));
+        setups.put(ComparisonResultLine.ARGOSY_ASYNC, instanceSetup("argosy", "async-plaintext", 1, Map.of()));
+        setups.put(ComparisonResultLine.KAFKA, instanceSetup("kafka", "default", 0, Map.of()));
+        setups.put(ComparisonResultLine.KAFKA_FSYNC, instanceSetup("kafka", "fsync-tls", 1, Map.of()));
+        setups.put(ComparisonResultLine.ROCKETMQ, instanceSetup("rocketmq", "controller", 0, Map.of()));
+        setups.put(ComparisonResultLine.ROCKETMQ_PROXY, instanceSetup("rocketmq", "proxy", 0, Map.of()));
+        setups.put(ComparisonResultLine.ROCKETMQ_SYNC_FLUSH, instanceSetup("rocketmq", "sync-flush", 1, Map.of()));
+        setups.put(ComparisonResultLine.RABBITMQ, instanceSetup("rabbitmq", "default", 0, Map.of()));
+        int instance = 2;
+        for (String tuning : rocketMqTunings) {
+            // With only C1, a cluster is warm in seconds instead of minutes.
+            Map<String, String> settings =
+                    Map.of("BENCH_ROCKETMQ_TUNING", tuning, "JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
+            setups.put(
+                    ComparisonResultLine.ROCKETMQ_TUNING_PREFIX + tuning,
+                    instanceSetup("rocketmq", "controller", instance++, settings));
+        }
         setups.values()
                 .removeIf(setup ->
                         systemScripts.stream().noneMatch(name -> setup.script().endsWith(name + ".sh")));
@@ -167,6 +174,20 @@ final class CompareCommand implements Callable<Integer> {
         Map<String, ComparedSystem> systems = new HashMap<>();
         setups.forEach((name, setup) -> systems.put(name, new LocalBenchmarkCluster(setup, settleMax)));
         return systems;
+    }
+
+    /** @param instance distinguishes the clusters of one script that run at the same time, from 0 */
+    private LocalBenchmarkCluster.Setup instanceSetup(
+            String script, String variant, int instance, Map<String, String> settings) {
+        Map<String, String> environment = new HashMap<>(settings);
+        environment.put("BENCH_WORK", directory.toString());
+        String cluster = script;
+        if (instance > 0) {
+            environment.put("BENCH_INSTANCE", Integer.toString(instance));
+            cluster = script + "-" + instance;
+        }
+        String pids = script.equals("argosy") ? cluster : cluster + "/pids";
+        return clusterSetup(script, variant, environment, pids, /* suspendWhenIdle= */ script.equals("rocketmq"));
     }
 
     private LocalBenchmarkCluster.Setup clusterSetup(

@@ -4,7 +4,6 @@ import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.RABBITMQ;
-import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
 
 import java.util.Map;
 
@@ -16,6 +15,9 @@ final class ComparisonClients {
 
     /** The driver of the RocketMQ gRPC client. */
     static final String GRPC = "official";
+
+    /** The driver of the RocketMQ remoting client. */
+    static final String REMOTING = "rocketmq";
 
     private static final int LOW_RATE = 200;
 
@@ -61,7 +63,7 @@ final class ComparisonClients {
     }
 
     static Workload singleRemotingSends() {
-        return Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
+        return Workload.of(REMOTING, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
     }
 
     /** Runs Kafka's performance tools, with the same settings for every system. */
@@ -78,7 +80,7 @@ final class ComparisonClients {
         return kafkaTools(topic).withOption("consumerGroups", "3");
     }
 
-    /** Sends, consumes and acknowledges at maximum speed, with a system's own client or {@link #GRPC}. */
+    /** Sends, consumes and acknowledges at maximum speed, with a system's own client, {@link #REMOTING} or {@link #GRPC}. */
     static Workload consumed(String client) {
         return switch (client) {
             case KAFKA ->
@@ -100,7 +102,7 @@ final class ComparisonClients {
             case RABBITMQ ->
                 Workload.of(RABBITMQ, Map.of("consumer", "push", "ackMessages", "100"), "consumed", 1)
                         .withConcurrency(1, 1024);
-            case ROCKETMQ, GRPC ->
+            case REMOTING, GRPC ->
                 Workload.of(client, Map.of("consumer", "push"), "consumed", 8).withConcurrency(1, 1024);
             default -> Workload.of(ARGOSY, Map.of("consumer", "push", "lingerMillis", "5"), "consumed", 8);
         };

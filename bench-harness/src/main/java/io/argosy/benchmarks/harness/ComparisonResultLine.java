@@ -27,10 +27,17 @@ record ComparisonResultLine(
     /** A second Argosy checkout to compare with. Its results are never published. */
     static final String SYSTEM_ARGOSY_BASELINE = "baseline";
 
+    /** Argosy with {@code flush: async} and without TLS between replicas, which are Kafka's default guarantees. */
+    static final String ARGOSY_ASYNC = "argosy-async";
+
     static final String KAFKA = "kafka";
-    static final String ROCKETMQ = "rocketmq";
     static final String KAFKA_FSYNC = "kafka-fsync";
-    static final String ROCKETMQ_PROXY = "rocketmq-proxy";
+    static final String ROCKETMQ = "rocketmq-controller";
+    static final String ROCKETMQ_SYNC_FLUSH = "rocketmq-controller-sync-flush";
+    static final String ROCKETMQ_PROXY = "rocketmq-controller-proxy";
+    /** Followed by the tunings of {@code benchmarks/systems/rocketmq.sh} that this cluster has. */
+    static final String ROCKETMQ_TUNING_PREFIX = "rocketmq-tuning:";
+
     static final String RABBITMQ = "rabbitmq";
     static final String MACHINE = "machine";
 

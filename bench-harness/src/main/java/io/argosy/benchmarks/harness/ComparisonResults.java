@@ -1,5 +1,6 @@
 package io.argosy.benchmarks.harness;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.benchmarks.BenchmarkResultFiles;
 import io.argosy.benchmarks.MedianAndRange;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
 record ComparisonResults(List<ComparisonResultLine> lines) {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final List<String> DLEDGER_SYSTEMS = List.of("rocketmq", "rocketmq-proxy");
 
     /** On a shared virtual machine, noise alone makes the rounds of a warm system differ by up to about a quarter. */
     private static final double TREND_FACTOR = 1.3;
@@ -33,13 +35,18 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
         List<ComparisonResultLine> lines = new ArrayList<>();
         if (Files.exists(file)) {
             for (String line : Files.readAllLines(file)) {
-                // Files of earlier versions also have failover results, which are not part of the comparison.
-                if (!MAPPER.readTree(line).path("row").asText().endsWith("FAILOVER")) {
+                if (!isObsolete(MAPPER.readTree(line))) {
                     lines.add(MAPPER.readValue(line, ComparisonResultLine.class));
                 }
             }
         }
         return new ComparisonResults(lines);
+    }
+
+    /** Files of earlier versions also have failover results, and results of RocketMQ's deprecated DLedger mode. */
+    private static boolean isObsolete(JsonNode line) {
+        return line.path("row").asText().endsWith("FAILOVER")
+                || DLEDGER_SYSTEMS.contains(line.path("system").asText());
     }
 
     static void append(Path file, ComparisonResultLine line) throws IOException {

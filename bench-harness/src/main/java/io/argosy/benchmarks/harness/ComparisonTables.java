@@ -287,16 +287,22 @@ final class ComparisonTables {
             case PRODUCER_TOOL_FSYNC ->
                 title(ComparisonWorkload.PRODUCER_TOOL)
                         + language.selectTranslation(", both with fsync", "，双方都启用 fsync");
+            case PRODUCER_TOOL_ASYNC ->
+                title(ComparisonWorkload.PRODUCER_TOOL)
+                        + language.selectTranslation(", both without fsync and TLS", "，双方都不启用 fsync 和 TLS");
             case PRODUCER_TOOL_TRANSACTIONS ->
                 title(ComparisonWorkload.PRODUCER_TOOL)
                         + language.selectTranslation(", transactions of 100 ms", "，每个事务 100 ms");
             case PRODUCER_TOOL_IDEMPOTENT ->
                 title(ComparisonWorkload.PRODUCER_TOOL)
                         + language.selectTranslation(", idempotent without transactions", "，幂等，不使用事务");
-            case CONSUMER_TOOL ->
-                language.selectTranslation(
-                        "Kafka's ConsumerPerformance, 1 KiB, 64 partitions",
-                        "Kafka 的 ConsumerPerformance，1 KiB，64 个分区");
+            case CONSUMER_TOOL -> consumerToolTitle() + language.selectTranslation(", large batches", "，大批次");
+            case CONSUMER_TOOL_GROUPS ->
+                title(ComparisonWorkload.CONSUMER_TOOL)
+                        + language.selectTranslation(", three consumer groups", "，三个消费者组");
+            case CONSUMER_TOOL_DEFAULTS ->
+                consumerToolTitle() + language.selectTranslation(", default batches", "，默认大小的批次");
+            case ROCKETMQ_TUNING -> title(ComparisonWorkload.CONSUME_REMOTING) + ", C1 compiler only";
             case DELAYED_THROUGHPUT -> delayedTitle(ComparisonWorkload.THROUGHPUT_1K);
             case DELAYED_CONSUME -> delayedTitle(ComparisonWorkload.CONSUME);
             case DELAYED_END_TO_END -> delayedTitle(ComparisonWorkload.END_TO_END);
@@ -309,23 +315,35 @@ final class ComparisonTables {
                 "Kafka's ProducerPerformance, 1 KiB, 64 partitions", "Kafka 的 ProducerPerformance，1 KiB，64 个分区");
     }
 
+    private String consumerToolTitle() {
+        return language.selectTranslation(
+                "Kafka's ConsumerPerformance, 1 KiB, 64 partitions", "Kafka 的 ConsumerPerformance，1 KiB，64 个分区");
+    }
+
     private String delayedTitle(ComparisonWorkload row) {
         return title(row) + language.selectTranslation(", 1 ms between replicas", "，副本间延迟 1 ms");
     }
 
     String displayName(String system) {
+        if (system.startsWith(ComparisonResultLine.ROCKETMQ_TUNING_PREFIX)) {
+            return "RocketMQ, tuning " + system.substring(ComparisonResultLine.ROCKETMQ_TUNING_PREFIX.length());
+        }
         return switch (system) {
             case ComparisonResultLine.ARGOSY -> "Argosy";
             case ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES ->
                 language.selectTranslation("Argosy, 8 queues", "Argosy，8 个队列");
             case ComparisonResultLine.SYSTEM_ARGOSY_BASELINE -> language.selectTranslation("Baseline", "基线");
             case ComparisonResultLine.KAFKA -> "Kafka";
-            case ComparisonResultLine.ROCKETMQ -> "RocketMQ";
+            case ComparisonResultLine.ROCKETMQ ->
+                language.selectTranslation("RocketMQ, Controller mode", "RocketMQ，Controller 模式");
+            case ComparisonResultLine.ROCKETMQ_SYNC_FLUSH ->
+                displayName(ComparisonResultLine.ROCKETMQ)
+                        + language.selectTranslation(", `SYNC_FLUSH`", "，`SYNC_FLUSH`");
             case ComparisonResultLine.RABBITMQ -> "RabbitMQ";
             case ComparisonResultLine.KAFKA_FSYNC ->
                 language.selectTranslation("Kafka with fsync and TLS", "Kafka，启用 fsync 和 TLS");
             case ComparisonResultLine.ROCKETMQ_PROXY ->
-                language.selectTranslation("RocketMQ with its proxy", "RocketMQ 及其 Proxy");
+                displayName(ComparisonResultLine.ROCKETMQ) + language.selectTranslation(", proxy", "，Proxy");
             case ComparisonResultLine.MACHINE -> language.selectTranslation("Disk", "磁盘");
             default -> throw new IllegalArgumentException("unknown system " + system);
         };

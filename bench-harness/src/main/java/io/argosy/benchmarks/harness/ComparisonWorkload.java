@@ -34,16 +34,26 @@ enum ComparisonWorkload {
     LATENCY_DURING_DRAIN(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL_DEFAULTS(ComparisonResultLine.KAFKA),
+    /** Measured in the rounds of {@link #PRODUCER_TOOL}, whose results of Argosy it shares. */
     PRODUCER_TOOL_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
+    /** Argosy with Kafka's default guarantees, in the rounds of {@link #PRODUCER_TOOL}, whose results of Kafka it shares. */
+    PRODUCER_TOOL_ASYNC(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL_TRANSACTIONS(ComparisonResultLine.KAFKA),
     /** The workload of {@link #PRODUCER_TOOL}, in the rounds of {@link #PRODUCER_TOOL_TRANSACTIONS}. */
     PRODUCER_TOOL_IDEMPOTENT(ComparisonResultLine.KAFKA),
     CONSUMER_TOOL(ComparisonResultLine.KAFKA),
+    CONSUMER_TOOL_GROUPS(ComparisonResultLine.KAFKA),
+    CONSUMER_TOOL_DEFAULTS(ComparisonResultLine.KAFKA),
     DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
     DELAYED_CONSUME(ComparisonResultLine.KAFKA),
     DELAYED_END_TO_END(ComparisonResultLine.RABBITMQ),
+    /** RocketMQ with several tunings. Argosy takes no part, so the row is never published. */
+    ROCKETMQ_TUNING(ComparisonResultLine.ROCKETMQ_TUNING_PREFIX + "none"),
     /** The disk's maximum write throughput, which is reported without a comparison. */
     DISK(ComparisonResultLine.MACHINE);
+
+    /** A row of the result file, and the name that a system has in it. */
+    record RowEntry(ComparisonWorkload row, String system) {}
 
     private final String reference;
 
@@ -54,6 +64,22 @@ enum ComparisonWorkload {
     /** Returns the main system that Argosy is compared with. */
     String referenceSystem() {
         return reference;
+    }
+
+    /** Returns where the results of a system in this workload's rounds are recorded. */
+    List<RowEntry> entriesOf(String system) {
+        RowEntry own = new RowEntry(this, system);
+        if (this != PRODUCER_TOOL) {
+            return List.of(own);
+        }
+        return switch (system) {
+            case ComparisonResultLine.ARGOSY -> List.of(own, new RowEntry(PRODUCER_TOOL_FSYNC, system));
+            case ComparisonResultLine.KAFKA -> List.of(own, new RowEntry(PRODUCER_TOOL_ASYNC, system));
+            case ComparisonResultLine.KAFKA_FSYNC -> List.of(new RowEntry(PRODUCER_TOOL_FSYNC, system));
+            case ComparisonResultLine.ARGOSY_ASYNC ->
+                List.of(new RowEntry(PRODUCER_TOOL_ASYNC, ComparisonResultLine.ARGOSY));
+            default -> List.of(own);
+        };
     }
 
     /** Returns the metrics that the summary table shows. */
@@ -77,7 +103,11 @@ enum ComparisonWorkload {
                     PRODUCER_TOOL_FSYNC,
                     PRODUCER_TOOL_TRANSACTIONS,
                     PRODUCER_TOOL_IDEMPOTENT,
-                    CONSUMER_TOOL -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
+                    PRODUCER_TOOL_ASYNC,
+                    CONSUMER_TOOL,
+                    CONSUMER_TOOL_GROUPS,
+                    CONSUMER_TOOL_DEFAULTS,
+                    ROCKETMQ_TUNING -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
             case LATENCY -> List.of(P99);
             case LATENCY_EQUAL_LINGERS -> List.of(P99, TOTAL_CPU_PER_MESSAGE);
             case LATENCY_DURING_DRAIN -> List.of(P99, DRAIN_RATE);
@@ -115,11 +145,14 @@ enum ComparisonWorkload {
                     PRODUCER_TOOL_FSYNC,
                     PRODUCER_TOOL_TRANSACTIONS,
                     PRODUCER_TOOL_IDEMPOTENT,
-                    CONSUMER_TOOL ->
+                    PRODUCER_TOOL_ASYNC,
+                    CONSUMER_TOOL,
+                    CONSUMER_TOOL_GROUPS,
+                    CONSUMER_TOOL_DEFAULTS ->
                 List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
             case LATENCY_DURING_DRAIN ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);
-            case CONSUME, CONSUME_GRPC, CONSUME_REMOTING, DELAYED_CONSUME ->
+            case CONSUME, CONSUME_GRPC, CONSUME_REMOTING, DELAYED_CONSUME, ROCKETMQ_TUNING ->
                 List.of(
                         MESSAGES_PER_SECOND,
                         TOTAL_CPU_PER_MESSAGE,

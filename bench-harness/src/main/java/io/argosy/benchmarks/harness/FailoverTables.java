@@ -46,11 +46,20 @@ final class FailoverTables {
         FailoverTables tables = new FailoverTables(lines, language);
         tables.addPauses("argosy", "Argosy");
         tables.addPauses("machines", tables.translate("three broker groups on three machines", "三台机器上的三个 Broker 组"));
-        tables.addPauses("rocketmq", "RocketMQ");
+        tables.addPauses("rocketmq", tables.describeRocketMq());
         tables.addPauses("kafka", "Kafka");
         tables.addOverload();
         tables.addConnections();
         return tables.text.toString().strip() + "\n";
+    }
+
+    /** Results without a mode are from earlier versions, which ran RocketMQ in DLedger mode. */
+    private String describeRocketMq() {
+        List<JsonNode> part = where(lines, "part", "rocketmq");
+        if (part.stream().allMatch(line -> line.path("mode").asText().equals("Controller"))) {
+            return translate("RocketMQ in Controller mode", "RocketMQ（Controller 模式）");
+        }
+        return translate("RocketMQ in its deprecated DLedger mode", "RocketMQ（已弃用的 DLedger 模式）");
     }
 
     private void addPauses(String name, String system) {

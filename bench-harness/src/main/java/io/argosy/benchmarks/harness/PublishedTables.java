@@ -3,6 +3,8 @@ package io.argosy.benchmarks.harness;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ_PROXY;
 import static io.argosy.benchmarks.harness.ComparisonTables.format;
 import static io.argosy.benchmarks.harness.ComparisonTables.formatHeader;
 import static io.argosy.benchmarks.harness.ComparisonTables.formatNumber;
@@ -22,10 +24,7 @@ final class PublishedTables {
 
     private record Headline(ComparisonWorkload workload, String other, String english, String chinese) {}
 
-    /**
-     * The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. RocketMQ has no
-     * row while its results are from the deprecated DLedger mode.
-     */
+    /** The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. */
     private static final List<Headline> HEADLINES = List.of(
             new Headline(
                     ComparisonWorkload.PRODUCER_TOOL_FSYNC, KAFKA_FSYNC, "Kafka's producer, tuned", "Kafka 生产者，已调优"),
@@ -42,7 +41,18 @@ final class PublishedTables {
                     ComparisonWorkload.CONSUME,
                     KAFKA,
                     "Send, consume and acknowledge, native clients",
-                    "发送、消费并确认，原生客户端"));
+                    "发送、消费并确认，原生客户端"),
+            new Headline(ComparisonWorkload.SINGLE_SENDS, ROCKETMQ, "Remoting client, sends", "Remoting 客户端，发送"),
+            new Headline(
+                    ComparisonWorkload.CONSUME_REMOTING,
+                    ROCKETMQ,
+                    "Remoting client, send and consume",
+                    "Remoting 客户端，发送并消费"),
+            new Headline(
+                    ComparisonWorkload.CONSUME_GRPC,
+                    ROCKETMQ_PROXY,
+                    "gRPC client, send and consume",
+                    "gRPC 客户端，发送并消费"));
 
     private final ComparisonResults results;
     private final DocumentationLanguage language;

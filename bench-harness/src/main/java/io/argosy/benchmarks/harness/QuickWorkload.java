@@ -1,7 +1,6 @@
 package io.argosy.benchmarks.harness;
 
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
-import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
 
 import java.util.List;
 import java.util.Map;
@@ -70,7 +69,7 @@ enum QuickWorkload {
             case QUEUES -> QUEUES_ANY.client().toEveryQueue();
             case QUEUES_ANY -> ComparisonClients.batched(ARGOSY, "many", MANY_QUEUES);
             case CONSUME -> ComparisonClients.consumed(ARGOSY);
-            case CONSUME_REMOTING -> ComparisonClients.consumed(ROCKETMQ);
+            case CONSUME_REMOTING -> ComparisonClients.consumed(ComparisonClients.REMOTING);
             case CONSUME_GRPC ->
                 ComparisonClients.consumed(ComparisonClients.GRPC).withOption("connect", "leader");
             case READ -> ComparisonClients.batched(ARGOSY, "backlog", 4);

@@ -18,6 +18,9 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
 
     private static final double STABLE_CPU_DECREASE_MAX = 0.03;
 
+    /** Single steps differ by up to a third, so the median of fewer steps can hide a decline. */
+    private static final int WINDOW_STEPS_MIN = 4;
+
     static WarmUpPolicy atLeast(int seconds) {
         return between(seconds, SECONDS_MAX);
     }
@@ -35,18 +38,19 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
     }
 
     /**
-     * Returns whether the CPU time per message has stopped falling. Splits the warm-up steps into quarters, and
-     * compares the medians of the last two. A drop of at most 3% counts as stable.
+     * Returns whether the CPU time per message has stopped falling. Compares the medians of the last two windows of
+     * steps, and counts a drop of at most 3% as stable. A window is a quarter of the steps, but at least four of them.
+     * With fewer than eight steps, it is half of them.
      */
     static boolean isStable(List<Double> cpuPerMessage) {
         int steps = cpuPerMessage.size();
         if (steps < 2) {
             return false;
         }
-        int quarter = Math.max(1, steps / 4);
+        int window = Math.min(steps / 2, Math.max(WINDOW_STEPS_MIN, steps / 4));
         double last =
-                MedianAndRange.of(cpuPerMessage.subList(steps - quarter, steps)).median();
-        double before = MedianAndRange.of(cpuPerMessage.subList(steps - 2 * quarter, steps - quarter))
+                MedianAndRange.of(cpuPerMessage.subList(steps - window, steps)).median();
+        double before = MedianAndRange.of(cpuPerMessage.subList(steps - 2 * window, steps - window))
                 .median();
         return last >= before * (1 - STABLE_CPU_DECREASE_MAX);
     }

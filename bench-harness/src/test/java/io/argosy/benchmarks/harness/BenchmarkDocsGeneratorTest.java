@@ -190,10 +190,32 @@ class BenchmarkDocsGeneratorTest {
     }
 
     @Test
-    void readmeComparesWithKafkaWithFsyncAndNotWithDledger() throws IOException {
-        assertThat(Files.readString(ROOT.resolve("README.md")))
-                .contains("| Kafka with fsync and TLS |")
-                .doesNotContain("| RocketMQ");
+    void readmeComparesWithKafkaWithFsync() throws IOException {
+        assertThat(Files.readString(ROOT.resolve("README.md"))).contains("| Kafka with fsync and TLS |");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SINGLE_SENDS, rocketmq, false",
+        "CONSUME_GRPC, rocketmq-proxy, false",
+        "SINGLE_SENDS, rocketmq-controller, true",
+        "CONSUME_GRPC, rocketmq-controller-proxy, true"
+    })
+    void pagesShowResultsOfControllerModeAndNotEarlierOnesOfDledgerMode(
+            ComparisonWorkload workload, String system, boolean shown, @TempDir Path root) throws IOException {
+        copyPages(root);
+        addRound(workload, ComparisonResultLine.ARGOSY, 1, Map.of(ComparisonMetricNames.MESSAGES_PER_SECOND, 5.0));
+        addRound(workload, system, 1, Map.of(ComparisonMetricNames.MESSAGES_PER_SECOND, 7_654_321.0));
+        Path run = root.resolve("run");
+        new ComparisonResults(lines).write(run);
+
+        BenchmarkDocsGenerator.publish(root, ComparisonResults.read(run).forPublication());
+
+        for (String page : List.of("README.md", "docs/reference/benchmarks.md")) {
+            String text = Files.readString(root.resolve(page));
+            assertThat(text.contains("| RocketMQ, Controller mode")).as(page).isEqualTo(shown);
+            assertThat(text.contains("7,654,321")).as(page).isEqualTo(shown);
+        }
     }
 
     @ParameterizedTest

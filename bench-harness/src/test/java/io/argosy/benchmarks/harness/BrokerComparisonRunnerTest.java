@@ -34,6 +34,8 @@ class BrokerComparisonRunnerTest {
     private final List<String> recordedSteps = new ArrayList<>();
     private final FakeSystem kafka = new FakeSystem();
     private final FakeSystem rocketmq = new FakeSystem();
+    private final FakeSystem kafkaFsync = new FakeSystem();
+    private final FakeSystem argosyAsync = new FakeSystem();
     private final List<ComparisonResultLine> lines = new ArrayList<>();
     private int topicCountMax;
 
@@ -47,7 +49,7 @@ class BrokerComparisonRunnerTest {
                     .hasSize(5);
             assertThat(results.linesMatching(Kind.ROUND, row, ARGOSY))
                     .as("%s", row)
-                    .hasSize(row == ComparisonWorkload.DISK ? 0 : 5);
+                    .hasSize(row == ComparisonWorkload.DISK || row == ComparisonWorkload.ROCKETMQ_TUNING ? 0 : 5);
         }
         assertThat(lines)
                 .filteredOn(line -> line.kind() == Kind.ROUND && line.system().equals(SYSTEM_ARGOSY_BASELINE))
@@ -69,27 +71,65 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void readmeShowsSixRowsOfAFullRun() throws Exception {
+    void readmeShowsNineRowsOfAFullRunWithBothRocketMqClients() throws Exception {
         ComparisonResults results = run(Part.values());
         var tables = new PublishedTables(results, DocumentationLanguage.ENGLISH);
 
         assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
-                .hasSize(6);
+                .hasSize(9);
+        assertThat(tables.formatReadmeTable())
+                .contains(
+                        "| RocketMQ, Controller mode | Remoting client, sends |",
+                        "| RocketMQ, Controller mode, proxy | gRPC client,");
+        assertThat(tables.formatBenchmarkTable())
+                .contains("`SYNC_FLUSH`", "three consumer groups", "default batches", "both without fsync and TLS")
+                .doesNotContain("tuning");
         assertThat(new ComparisonTables(results, DocumentationLanguage.ENGLISH).allTables())
                 .contains("| RabbitMQ | 5 |");
     }
 
     @Test
-    void kafkaToolsReuseTheWarmServersOfEarlierParts() throws Exception {
-        ComparisonResults results = run(Part.values());
+    void argosysOwnClientDoesNotShortenItsWarmUpForKafkasProducer() throws Exception {
+        ComparisonResults results = run(Part.THROUGHPUT_1K, Part.KAFKA_TOOLS);
 
-        for (var row : List.of(ComparisonWorkload.PRODUCER_TOOL, ComparisonWorkload.PRODUCER_TOOL_FSYNC)) {
-            for (String system : List.of(ARGOSY, row.referenceSystem())) {
-                assertThat(results.linesMatching(Kind.WARM_UP, row, system))
-                        .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
-                        .containsExactly(40.0);
-            }
-        }
+        assertThat(warmUpSeconds(results, ComparisonWorkload.PRODUCER_TOOL, ARGOSY))
+                .containsExactly(180.0);
+        assertThat(warmUpSeconds(results, ComparisonWorkload.PRODUCER_TOOL, KAFKA))
+                .containsExactly(45.0);
+        assertThat(warmUpSeconds(results, ComparisonWorkload.PRODUCER_TOOL_DEFAULTS, ARGOSY))
+                .containsExactly(45.0);
+    }
+
+    @Test
+    void rowsOfTheTunedProducerShareTheirRounds() throws Exception {
+        argosyAsync.rate = 300;
+        kafka.rate = 250;
+        kafkaFsync.rate = 100;
+
+        ComparisonResults results = run(Part.KAFKA_PRODUCER);
+
+        assertThat(lines)
+                .filteredOn(line -> line.round() == 1)
+                .extracting(line -> line.row() + " " + line.system() + " "
+                        + line.figures().get(ComparisonMetricNames.MESSAGES_PER_SECOND))
+                .containsExactly(
+                        "PRODUCER_TOOL argosy 200.0",
+                        "PRODUCER_TOOL_FSYNC argosy 200.0",
+                        "PRODUCER_TOOL kafka 250.0",
+                        "PRODUCER_TOOL_ASYNC kafka 250.0",
+                        "PRODUCER_TOOL_ASYNC argosy 300.0",
+                        "PRODUCER_TOOL_FSYNC kafka-fsync 100.0");
+        assertThat(lines).extracting(ComparisonResultLine::round).isSorted();
+        assertThat(results.rows()).hasSize(3);
+    }
+
+    @Test
+    void backlogAloneWarmsUpTheSendsThatItMeasures() throws Exception {
+        ComparisonResults results = run(Part.BACKLOG);
+
+        assertThat(warmUpSeconds(results, ComparisonWorkload.DRAIN, ARGOSY)).containsExactly(180.0);
+        assertThat(warmUpSeconds(results, ComparisonWorkload.LATENCY_DURING_DRAIN, ARGOSY))
+                .containsExactly(20.0);
     }
 
     @Test
@@ -158,10 +198,13 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void rocketMqWarmsUpForTenMinutesEvenIfItsCpuTimeIsLevel() throws Exception {
-        assertThat(run(Part.REMOTING).linesMatching(Kind.WARM_UP, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
-                .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
-                .containsExactly(600.0);
+    void rocketMqWarmsUpForFiveMinutesEvenIfItsCpuTimeIsLevel() throws Exception {
+        ComparisonResults results = run(Part.REMOTING, Part.CONSUME_REMOTING);
+
+        assertThat(warmUpSeconds(results, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
+                .containsExactly(300.0);
+        assertThat(warmUpSeconds(results, ComparisonWorkload.CONSUME_REMOTING, ROCKETMQ))
+                .containsExactly(120.0);
     }
 
     @Test
@@ -175,14 +218,15 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void bothSystemsWarmUpOnceAndThenAlternate() throws Exception {
+    void systemsWarmUpOnceAndThenAlternate() throws Exception {
         run(Part.REMOTING);
 
         assertThat(lines)
                 .filteredOn(line -> line.row() == ComparisonWorkload.SINGLE_SENDS)
-                .extracting(line -> line.system() + " " + line.round())
-                .startsWith("argosy 0", "rocketmq 0", "argosy 1", "rocketmq 1", "argosy 2", "rocketmq 2")
-                .hasSize(12);
+                .extracting(line -> line.system().replace("rocketmq-", "") + " " + line.round())
+                .startsWith("argosy 0", "controller 0", "controller-sync-flush 0")
+                .containsSequence("argosy 1", "controller 1", "controller-sync-flush 1", "argosy 2")
+                .hasSize(18);
         assertThat(kafka.requests).isZero();
     }
 
@@ -208,9 +252,20 @@ class BrokerComparisonRunnerTest {
 
         assertThat(warmUp.isFinished(List.of(10.0, 10.0, 10.0))).isFalse();
         assertThat(warmUp.isFinished(List.of(40.0, 30.0, 20.0, 10.0))).isFalse();
-        assertThat(warmUp.isFinished(List.of(40.0, 30.0, 20.0, 10.0, 9.9))).isTrue();
+        assertThat(warmUp.isFinished(List.of(40.0, 10.1, 10.0, 10.0, 9.9))).isTrue();
         assertThat(warmUp.isFinished(List.of(60.0, 50.0, 40.0, 30.0, 20.0, 10.0)))
                 .isTrue();
+    }
+
+    /** These are the steps of a measured warm-up. The same system later needed 23 microseconds per message. */
+    @Test
+    void twoSlowStepsDoNotEndAWarmUpWhoseCpuTimeStillFalls() {
+        List<Double> steps = new ArrayList<>(List.of(116.4, 57.41, 52.45, 48.97, 43.76, 35.98, 30.38, 40.05, 36.89));
+
+        assertThat(WarmUpPolicy.atLeast(40).isFinished(steps)).isFalse();
+
+        steps.addAll(List.of(27.35, 25.43, 24.26, 23.51, 21.19, 22.9, 21.33, 24.65, 23.39, 27.7, 24.72));
+        assertThat(WarmUpPolicy.atLeast(40).isFinished(steps)).isTrue();
     }
 
     @Test
@@ -278,6 +333,12 @@ class BrokerComparisonRunnerTest {
                 .hasSameSizeAs(all);
     }
 
+    private static List<Double> warmUpSeconds(ComparisonResults results, ComparisonWorkload row, String system) {
+        return results.linesMatching(Kind.WARM_UP, row, system).stream()
+                .map(line -> line.figures().getOrDefault(ComparisonMetricNames.SECONDS, 0.0))
+                .toList();
+    }
+
     private int runCommandWorkloads(int rounds, String options) throws Exception {
         return CommandLine.populateCommand(new CommandWorkloadRunner(), options.split(" ", -1))
                 .run(
@@ -299,6 +360,12 @@ class BrokerComparisonRunnerTest {
                                 ROCKETMQ,
                                 rocketmq,
                                 ComparisonResultLine.KAFKA_FSYNC,
+                                kafkaFsync,
+                                ComparisonResultLine.ARGOSY_ASYNC,
+                                argosyAsync,
+                                ComparisonResultLine.ROCKETMQ_SYNC_FLUSH,
+                                new FakeSystem(),
+                                ComparisonWorkload.ROCKETMQ_TUNING.referenceSystem(),
                                 new FakeSystem(),
                                 ComparisonResultLine.ROCKETMQ_PROXY,
                                 new FakeSystem(),
@@ -323,6 +390,7 @@ class BrokerComparisonRunnerTest {
         private boolean failing;
         private int requests;
         private double cpuFactorPerRequest = 1;
+        private double rate = 200;
         private double transactionShare = 0.9;
         private List<String> lastCommand = List.of();
 
@@ -365,7 +433,7 @@ class BrokerComparisonRunnerTest {
                     ComparisonMetricNames.MESSAGES,
                     1000.0,
                     ComparisonMetricNames.MESSAGES_PER_SECOND,
-                    200.0 * (request.workload().options().containsKey("transactionMillis") ? transactionShare : 1),
+                    rate * (request.workload().options().containsKey("transactionMillis") ? transactionShare : 1),
                     ComparisonMetricNames.P99,
                     5.0);
         }

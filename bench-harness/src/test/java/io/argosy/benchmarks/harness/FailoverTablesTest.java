@@ -30,6 +30,17 @@ class FailoverTablesTest {
     }
 
     @Test
+    void rocketMqIsLabelledWithTheModeThatWasMeasured(@TempDir Path directory) throws IOException {
+        String earlier = "{'part':'rocketmq','commit':'a','failure':'KILL_LEADER'}\n";
+        String later = "{'part':'rocketmq','commit':'b','mode':'Controller','failure':'KILL_LEADER'}\n";
+
+        assertThat(format(directory, earlier)).contains("DLedger mode").doesNotContain("Controller");
+        assertThat(format(directory, earlier + later))
+                .contains("RocketMQ in Controller mode", "Leader killed (1)")
+                .doesNotContain("DLedger");
+    }
+
+    @Test
     void missingRecoveriesAndChecksAreShown(@TempDir Path directory) throws IOException {
         assertThat(format(directory, """
                 {'part':'kafka','commit':'a','failure':'FREEZE_LEADER','pauses':{'KAFKA':{}},'unrecovered':['KAFKA']}

@@ -39,7 +39,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * {@code pollRecords} (500), {@code receiveBufferBytes} (64 KiB; -1 lets the kernel size the consumer's socket buffer),
  * {@code assign} (false; true assigns all partitions to the consumer, which then does not wait for a group rebalance),
  * {@code sendBufferBytes} (128 KiB), {@code consumer} (push selects the share consumer, which acknowledges the messages
- * of each poll with the next one).
+ * of each poll with the next one), {@code retention} (segment keeps only the newest segment of each partition of a new
+ * topic).
  */
 public final class KafkaDriver implements Driver {
 
@@ -88,8 +89,10 @@ public final class KafkaDriver implements Driver {
         }
         long perQueue = KEPT_BYTES / queues;
         long segmentBytes = Math.max(SEGMENT_BYTES_MIN, Math.min(SEGMENT_BYTES_MAX, perQueue));
+        long retentionBytes =
+                setup.option("retention", "").equals("segment") ? 1 : Math.max(SEGMENT_BYTES_MIN, perQueue);
         Map<String, String> settings = Map.of(
-                "retention.bytes", Long.toString(Math.max(SEGMENT_BYTES_MIN, perQueue)),
+                "retention.bytes", Long.toString(retentionBytes),
                 "segment.bytes", Long.toString(segmentBytes),
                 "segment.index.bytes", Long.toString(segmentBytes / SEGMENT_BYTES_PER_INDEX_BYTE));
         admin.createTopics(List.of(new NewTopic(topic, queues, REPLICAS).configs(settings)))

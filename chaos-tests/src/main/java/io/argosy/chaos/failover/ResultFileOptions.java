@@ -22,6 +22,10 @@ final class ResultFileOptions {
     @Option(names = "--machine", required = true)
     private String machine = "";
 
+    /** The replication mode of a system that has several. */
+    @Option(names = "--mode")
+    private String mode = "";
+
     Path directory() {
         return directory;
     }
@@ -32,6 +36,9 @@ final class ResultFileOptions {
                 .put("part", part)
                 .put("commit", commit)
                 .put("machine", machine);
+        if (!mode.isEmpty()) {
+            line.put("mode", mode);
+        }
         line.setAll(MAPPER.<ObjectNode>valueToTree(result));
         Files.writeString(
                 directory.resolve("failover.jsonl"), line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
