@@ -3,6 +3,8 @@ package io.argosy.broker.leader.retention;
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.state.command.RetentionSizeLimit;
+import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -97,12 +99,16 @@ public final class SettingsCopyWait {
     }
 
     /**
-     * Records whether the wait costs availability. Of the topics that reject sends, only a compacted one counts: the others
-     * prefer rejected sends to deleted messages.
+     * Records whether the wait costs availability. Of the topics that reject sends, only those count that compaction or a size limit keeps
+     * small: the others prefer rejected sends to deleted messages.
      */
     public synchronized void onSpaceMeasured(double usedRatio, List<WriteBlockedTopic> fullTopics) {
         lacksSpace = usedRatio >= THRESHOLDS.reclaim()
-                || fullTopics.stream().anyMatch(full -> full.topic().isCompacted());
+                || fullTopics.stream().anyMatch(full -> reliesOnDeletions(full.topic()));
+    }
+
+    private static boolean reliesOnDeletions(TopicView topic) {
+        return topic.isCompacted() || topic.sizeLimit().bytes() != RetentionSizeLimit.UNLIMITED;
     }
 
     /** Call it before the first request of the attempt. */
@@ -148,6 +154,9 @@ public final class SettingsCopyWait {
             startWait(view.term());
         } else if (state == State.COPIED && hasElapsed(COPY_AGE_MAX, copyStartNanos)) {
             startWait(view.term());
+            // This leader has tried to reach the peers since the last copy, and a flood cannot wait as long again.
+            waitStartNanos = copyStartNanos;
+            continueWait();
         } else if (state == State.WAITING) {
             continueWait();
         }

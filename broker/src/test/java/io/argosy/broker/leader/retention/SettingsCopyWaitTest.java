@@ -180,6 +180,28 @@ final class SettingsCopyWaitTest extends HistoryFixture {
     }
 
     @Test
+    void fullTopicWithASizeLimitShortensTheWait() {
+        createTopic("limited", 1, FOREVER);
+        configure("limited", TopicSettings.NONE.withSizeLimit(Optional.of(RetentionSizeLimit.of(10L * MESSAGE_BYTES))));
+
+        copyWait.onSpaceMeasured(0.6, List.of(full("limited")));
+        pass(Duration.ofSeconds(10));
+
+        assertThat(copyWait.allowsDeletions()).isTrue();
+    }
+
+    @Test
+    void outageOfAllPeersNeverStopsALeaderThatLacksSpace() {
+        copy(Coverage.ALL_PEERS);
+        copyWait.onSpaceMeasured(0.8, List.of());
+
+        for (int second = 0; second < 25; second++) {
+            pass(Duration.ofSeconds(1));
+            assertThat(copyWait.allowsDeletions()).isTrue();
+        }
+    }
+
+    @Test
     void partitionStartsAWaitWithoutALeaderChange() {
         copy(Coverage.ALL_PEERS);
         pass(Duration.ofSeconds(9));
