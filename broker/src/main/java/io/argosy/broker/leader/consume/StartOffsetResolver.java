@@ -118,19 +118,18 @@ public final class StartOffsetResolver {
 
     /**
      * Stores a consumer group's start offsets in these topics now, instead of at its first poll. Affects only a
-     * consumer group that starts at the latest message and has no offsets yet. Thread-safe.
+     * consumer group without offsets that starts at the latest message, or reads a {@code refuse} topic. Thread-safe.
      *
      * <p>A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time, so its first poll may arrive here
-     * late. Without this call, it would miss the messages that were stored before that poll.
+     * late. Without this call, it would miss the messages that were stored, or deleted as read, before that poll.
      */
     public void storeStartOffsets(String group, Set<String> topics) {
-        if (!shared.deliverySettings().startsAtLatest(group)) {
-            return;
-        }
+        boolean startsAtLatest = shared.deliverySettings().startsAtLatest(group);
         for (String name : topics) {
             shared.dependencies()
                     .topics()
                     .topic(name)
+                    .filter(topic -> startsAtLatest || topic.rejectsWhenFull())
                     .filter(topic -> !shared.dependencies().groupTable().hasPosition(group, topic.topicId())
                             && shared.groups().verdict(ConsumerKind.LEASE, group, name) == Verdict.ADMIT)
                     .ifPresent(topic -> {

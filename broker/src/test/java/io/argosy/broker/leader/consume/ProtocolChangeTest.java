@@ -11,7 +11,10 @@ import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.command.PublishSettings;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -101,6 +104,25 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         publish(2);
 
         assertThat(receive(false).messages()).hasSize(2);
+    }
+
+    @Test
+    void simpleConsumerIsProtectedInARefuseTopicBeforeItsFirstPoll() {
+        leader.commit(new CreateTopic(
+                1,
+                "ledger",
+                1,
+                Duration.ofDays(3),
+                FullLogPolicy.REFUSE,
+                TopicType.NORMAL,
+                0,
+                Optional.empty(),
+                PublishSettings.NONE));
+
+        consumeService.startOffsets().storeStartOffsets("g", Set.of("ledger", "orders"));
+        advanceTime(1);
+
+        assertThat(leader.groupTable.topicIdsOf("g")).map(leader.topics::nameOf).containsExactly("ledger");
     }
 
     @Test
