@@ -156,7 +156,7 @@ public final class ConsumerGroupRegistry {
         String reason = "consumer group " + group + " has unacknowledged messages in topic " + topic
                 + " that a consumer by offset would skip, because a full storage has deleted the acknowledged messages"
                 + " behind them: stop this consumer, and let a push or simple consumer finish them, or skip them with"
-                + " 'argosy group seek'";
+                + " 'argosy group seek' to a time or offset after the deleted messages";
         if (kind == ConsumerKind.KAFKA) {
             return new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, reason);
         }

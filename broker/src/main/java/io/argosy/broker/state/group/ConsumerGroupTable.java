@@ -435,23 +435,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the consumer group has unacknowledged messages between gaps of messages that it has acknowledged. They precede the
-     * {@linkplain QueueOffsetRanges#contiguousStart contiguous start}, so a reader by offset would skip them.
+     * Returns whether the consumer group has leased messages of the topic, and has unread ones before a {@linkplain
+     * QueueOffsetRanges#contiguousStart contiguous start} that are not counted as lost. A reader by offset would skip them.
      */
     public boolean hasUnreadBetweenGaps(String name, int topicId) {
         if (!offsetRanges.hadAcknowledgedGaps(topicId)) {
             return false;
         }
         synchronized (this) {
-            for (Map.Entry<Integer, AppliedQueue> queue :
-                    queuesOf(name, topicId).entrySet()) {
-                QueueProgress progress = queue.getValue().progress;
-                if (progress.readOutOfOrder().size() > 0) {
-                    long start = offsetRanges.contiguousStart(topicId, queue.getKey());
-                    if (progress.readEndOffset() >= start
-                            && progress.countUnread(offsetRanges.minOffset(topicId, queue.getKey()), start) > 0) {
-                        return true;
-                    }
+            for (AppliedQueue queue : queuesOf(name, topicId).values()) {
+                QueueProgress progress = queue.progress;
+                if (!progress.usesCommittedOffset()
+                        && !progress.isOnlyReset()
+                        && deletionCounts.hasUncountedBeforeContiguousStart(queue.key, progress)) {
+                    return true;
                 }
             }
             return false;

@@ -78,6 +78,11 @@ public final class DeletionCounts {
         return count.messages + progress.countUnread(count.countedUpToOffset, minOffset);
     }
 
+    boolean hasUncountedBeforeContiguousStart(StoredQueue queue, QueueProgress progress) {
+        long from = Math.max(get(queue).countedUpToOffset, minOffset(queue));
+        return progress.countUnread(from, offsets.contiguousStart(queue.topicId(), queue.queueId())) > 0;
+    }
+
     /** Returns a topic's own count, given the minimum offsets of its queues. */
     long deletedCountOfTopic(int topicId, List<Long> minOffsets) {
         int growing = hasConsumerGroup(topicId) ? 0 : minOffsets.size();

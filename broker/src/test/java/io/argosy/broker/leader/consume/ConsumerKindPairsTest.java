@@ -2,6 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ConsumerOffsetApi;
@@ -111,7 +112,10 @@ final class ConsumerKindPairsTest extends ConsumerProtocolFixture {
         assertThat(read(kind)).isEqualTo(Result.REJECTED);
         assertThatNoException().isThrownBy(() -> admit(ConsumerKind.LEASE));
 
-        commit(queue, new ProgressChange.Acked(0, 1));
+        commit(queue, new ProgressChange.OffsetReset(0, 1));
+        assertThatThrownBy(() -> admit(ConsumerKind.REMOTING)).hasMessageContaining("would skip");
+
+        commit(queue, new ProgressChange.Acked(0, 2));
         assertThatNoException().isThrownBy(() -> admit(ConsumerKind.REMOTING));
     }
 
