@@ -143,6 +143,7 @@ final class BacklogMeter {
                 pendingBytes,
                 finished,
                 List.of(),
+                /* protectsPendingRetries= */ false,
                 !sizesKnown,
                 offsets,
                 slowestGroup,

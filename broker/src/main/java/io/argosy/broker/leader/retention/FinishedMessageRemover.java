@@ -49,27 +49,21 @@ final class FinishedMessageRemover {
     }
 
     /** Runs one job, and returns whether it has changed the state. A failure must not delay the moves and trims that follow. */
-    CompletableFuture<Boolean> runJob(TopicBacklog backlog, RetentionCheck check) {
+    CompletableFuture<Boolean> runJob(RetentionAction.RemoveFinished action, RetentionCheck check) {
         if (Math.abs(clock.millis() - failedMillis) < RETRY_MILLIS) {
             return CompletableFuture.completedFuture(false);
         }
         return steps.<Void>await(done -> done.complete(null))
-                .thenCompose(started -> remove(backlog, check))
-                .exceptionally(failure -> onFailure(backlog.topic(), failure));
+                .thenCompose(started -> remove(action.backlog(), action.bytesMax(), check))
+                .exceptionally(failure -> onFailure(action.backlog().topic(), failure));
     }
 
-    private CompletableFuture<Boolean> remove(TopicBacklog backlog, RetentionCheck check) {
+    private CompletableFuture<Boolean> remove(TopicBacklog backlog, long bytesMax, RetentionCheck check) {
         TopicView topic = backlog.topic();
         FinishedMessages finished = backlog.finished();
         List<HistoryFile> files =
                 state.history().manifest().filesIn(HistoryFile.State.LIVE, List.copyOf(finished.fileIds()));
-        var writer = new GapWriter(
-                state,
-                topic,
-                finished.offsets(),
-                files,
-                check.appliedIndex(),
-                HistoryPlanner.jobBytes(check.usableBytes()));
+        var writer = new GapWriter(state, topic, finished.offsets(), files, check.appliedIndex(), bytesMax);
         Map<Integer, Long> endOffsets = writer.endOffsets();
         if (endOffsets.isEmpty()) {
             return CompletableFuture.completedFuture(false);

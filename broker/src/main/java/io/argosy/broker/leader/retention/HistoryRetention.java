@@ -199,7 +199,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         } else if (action instanceof RetentionAction.DropFiles drop) {
             return drop(drop.files().iterator());
         } else if (action instanceof RetentionAction.RemoveFinished remove) {
-            return remover.runJob(remove.backlog(), check).thenAccept(removed -> {
+            return remover.runJob(remove, check).thenAccept(removed -> {
                 if (removed) {
                     changed = true;
                     measure(check);

@@ -49,8 +49,7 @@ final class OriginProtection {
     }
 
     /**
-     * Returns the topics against whose shares the unread and pending messages count; none if the messages are deletable. Pending retries
-     * are assumed to be like the unread ones.
+     * Returns the topics against whose shares the unread messages count; none if the messages are deletable.
      *
      * @param readsMessages whether new messages are examined, which blocks on the disk. If not, they are assumed to be like the last ones
      */
@@ -58,10 +57,9 @@ final class OriginProtection {
         TopicView topic = backlog.topic();
         if (!backlog.hasUnread()) {
             lastFractionsByTopicId.remove(topic.topicId());
-            if (backlog.pendingBytes() == 0) {
-                return List.of();
-            }
-        } else if (readsMessages && scanner.isPresent()) {
+            return List.of();
+        }
+        if (readsMessages && scanner.isPresent()) {
             MessageOrigins origins =
                     originsByTopicId.computeIfAbsent(topic.topicId(), id -> new MessageOrigins(scanner.get()));
             lastFractionsByTopicId.put(topic.topicId(), origins.fractions(backlog));
@@ -78,10 +76,14 @@ final class OriginProtection {
             boolean mayBeOnPeer = part.getKey() == MessageOrigins.NOT_HOSTED && hasPeers();
             isProtected |= mayBeOnPeer || origin.filter(this::hasProtection).isPresent();
             TopicView payer = origin.filter(found -> paysFor(found, topic)).orElse(topic);
-            charges.add(
-                    new Charge(payer, Math.round(part.getValue() * (backlog.unreadBytes() + backlog.pendingBytes()))));
+            charges.add(new Charge(payer, Math.round(part.getValue() * backlog.unreadBytes())));
         }
         return isProtected ? charges : List.of();
+    }
+
+    boolean protectsPendingOf(TopicBacklog backlog) {
+        return backlog.pendingBytes() > 0
+                && protectedTopicOf(groupOf(backlog.topic().name())).isPresent();
     }
 
     /** Returns whether a new dead letter is protected, given its origin if this broker group hosts that topic. */

@@ -23,11 +23,17 @@ final class ProtectedCopies {
     private final Map<Integer, Map<Integer, Long>> paidBytes = new HashMap<>();
 
     private final long unpaidBytes;
+    private final long pendingBytes;
 
     ProtectedCopies(Collection<TopicBacklog> backlogs) {
         long unpaid = 0;
+        long pending = 0;
         for (TopicBacklog backlog : backlogs) {
             int holderId = backlog.topic().topicId();
+            if (backlog.protectsPendingRetries()) {
+                holders.put(holderId, backlog);
+                pending += backlog.pendingBytes();
+            }
             for (Charge charge : backlog.charges()) {
                 holders.put(holderId, backlog);
                 if (charge.isPaid()) {
@@ -41,6 +47,7 @@ final class ProtectedCopies {
             }
         }
         this.unpaidBytes = unpaid;
+        this.pendingBytes = pending;
     }
 
     boolean isHolder(TopicView topic) {
@@ -54,6 +61,11 @@ final class ProtectedCopies {
     /** Returns the size of the copies for which no origin can be rejected. */
     long unpaidBytes() {
         return unpaidBytes;
+    }
+
+    /** Returns the size of the retries that may be protected once their delay ends. No origin pays for them until then. */
+    long pendingBytes() {
+        return pendingBytes;
     }
 
     boolean isPayer(TopicView origin) {

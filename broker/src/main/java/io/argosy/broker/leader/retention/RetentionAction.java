@@ -16,7 +16,7 @@ sealed interface RetentionAction {
     /** @param keptBytes the size to which topics are cut, by topic ID */
     record Cut(Map<Integer, Long> keptBytes) implements RetentionAction {}
 
-    record RemoveFinished(TopicBacklog backlog) implements RetentionAction {}
+    record RemoveFinished(TopicBacklog backlog, long bytesMax) implements RetentionAction {}
 
     record DropFiles(List<HistoryFile> files) implements RetentionAction {}
 

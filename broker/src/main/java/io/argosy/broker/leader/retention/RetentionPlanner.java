@@ -97,7 +97,12 @@ final class RetentionPlanner {
                 || !hasSpaceForJob(Math.min(topic.unreadBytes(), topic.retainedLogBytes()))) {
             return Optional.empty();
         }
-        return Optional.of(new RetentionAction.RemoveFinished(topic));
+        SpacePolicy policy = storage.topics().policy();
+        long bytesMax = HistoryPlanner.jobBytes(storage.check().usableBytes());
+        if (policy.reserveOf(topic) > 0) {
+            bytesMax = Math.min(bytesMax, policy.removableFinishedBytes(topic));
+        }
+        return Optional.of(new RetentionAction.RemoveFinished(topic, bytesMax));
     }
 
     List<HistoryFile> unneededFiles() {

@@ -58,7 +58,7 @@ public final class SendLimits {
                 topicId, namespace, Math.max(0, bytesByTopic.getOrDefault(topicId, 0L) - reserveOf(topicId)))));
         this.totalBytes =
                 bytesByTopic.values().stream().mapToLong(Long::longValue).sum();
-        this.totalBytesMax = (long) (THRESHOLDS.undeletable() * limits.limitBytes());
+        this.totalBytesMax = (long) (THRESHOLDS.undeletable() * limits.limitBytes()) - copies.pendingBytes();
         long reservedBytes =
                 reserves.values().stream().mapToLong(Long::longValue).sum();
         this.budget = limits.divideBudgetAmongTopics(
@@ -166,6 +166,7 @@ public final class SendLimits {
                 holder.orElse(backlog).slowestGroup(),
                 Math.max(1, limit.limitBytes),
                 limit.cause,
-                holder.map(found -> found.topic().name())));
+                holder.map(found -> found.topic().name()),
+                limit.cause != Cause.RESERVE && backlog.pendingBytes() > backlog.undeletableBytes()));
     }
 }

@@ -117,6 +117,19 @@ public final class SpacePolicy {
         return sendLimits.reserveOf(backlog.topic().topicId());
     }
 
+    /**
+     * Returns how many finished bytes a job may remove, oldest first, without reaching the newest ones that the reserve protects. A job
+     * takes a history file as a whole.
+     */
+    long removableFinishedBytes(TopicBacklog backlog) {
+        FinishedMessages finished = backlog.finished();
+        long keptBytes = reserveOf(backlog);
+        if (finished.logBytes() < keptBytes && finished.fileBytes() > 0) {
+            keptBytes += HistoryPlanner.jobBytes(limits.limitBytes());
+        }
+        return Math.max(0, finished.bytes() - keptBytes);
+    }
+
     /** Returns the bytes that each topic keeps, by topic ID. A stage runs only while the topics exceed the trigger. */
     private Map<Integer, Long> keep(double triggerRatio, double marginRatio, Map<Integer, Long> dirtyBytes) {
         Map<Integer, Long> kept = new HashMap<>();

@@ -122,19 +122,17 @@ record SpaceShortage(
     /** Removing finished messages rewrites unread ones, so a few may stay, such as those that a busy consumer acknowledges out of order. */
     private static Optional<TopicBacklog> finishedTopic(SpacePolicy policy, Map<Integer, Long> keptBytes) {
         List<TopicBacklog> candidates = policy.backlogs().stream()
-                .filter(topic -> topic.finished().bytes() > 0
+                .filter(topic -> policy.removableFinishedBytes(topic) > 0
                         && bytesOf(keptBytes, topic) < topic.retainedBytes() - topic.leadingReadBytes())
-                .sorted(Comparator.comparingLong(
-                                (TopicBacklog topic) -> topic.finished().bytes())
-                        .reversed())
+                .sorted(Comparator.comparingLong(policy::removableFinishedBytes).reversed())
                 .toList();
         StorageLimits limits = policy.limits();
         long totalBytes =
-                candidates.stream().mapToLong(topic -> topic.finished().bytes()).sum();
+                candidates.stream().mapToLong(policy::removableFinishedBytes).sum();
         for (TopicBacklog topic : candidates) {
             long namespaceBytes = limits.namespaces().storageLimitBytes(limits.namespaceOf(topic.topic()));
             if (totalBytes > TOLERATED_FINISHED_RATIO * limits.limitBytes()
-                    || topic.finished().bytes() > TOLERATED_FINISHED_RATIO * namespaceBytes) {
+                    || policy.removableFinishedBytes(topic) > TOLERATED_FINISHED_RATIO * namespaceBytes) {
                 return Optional.of(topic);
             }
         }

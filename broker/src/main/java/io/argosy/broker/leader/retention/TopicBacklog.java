@@ -20,8 +20,10 @@ import java.util.Optional;
  * @param unreadBytes the size of the unread messages
  * @param pendingBytes the size of the delayed and half messages, which will be unread once they are enqueued; 0 below feature level 21
  * @param finished the messages between and after the unread ones that are read or aborted
- * @param charges the topics against whose shares the unread and pending messages count, if these are dead letters or retries that keep the protection
+ * @param charges the topics against whose shares the unread messages count, if these are dead letters or retries that keep the protection
  *     of their origin; otherwise empty
+ * @param protectsPendingRetries whether the pending messages are retries of a consumer group that reads a protected topic. Their origins
+ *     are unknown until they are enqueued
  * @param sizesAreLowerBounds whether the topic has messages from before feature level 16, whose size in the log is unknown
  * @param firstUnreadOffsets by queue ID, the offset of the first unread message that is not deleted; only queues that have such a
  *     message are present
@@ -41,6 +43,7 @@ public record TopicBacklog(
         long pendingBytes,
         FinishedMessages finished,
         List<Charge> charges,
+        boolean protectsPendingRetries,
         boolean sizesAreLowerBounds,
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
@@ -136,14 +139,14 @@ public record TopicBacklog(
 
     /** Returns the same measurements for a topic whose settings have changed. */
     public TopicBacklog withTopic(TopicView changed) {
-        return copyWith(changed, charges);
+        return copyWith(changed, charges, protectsPendingRetries);
     }
 
-    TopicBacklog withCharges(List<Charge> newCharges) {
-        return copyWith(topic, newCharges);
+    TopicBacklog withProtection(List<Charge> newCharges, boolean protectsPending) {
+        return copyWith(topic, newCharges, protectsPending);
     }
 
-    private TopicBacklog copyWith(TopicView changed, List<Charge> newCharges) {
+    private TopicBacklog copyWith(TopicView changed, List<Charge> newCharges, boolean protectsPending) {
         return new TopicBacklog(
                 changed,
                 storedBytes,
@@ -153,6 +156,7 @@ public record TopicBacklog(
                 pendingBytes,
                 finished,
                 newCharges,
+                protectsPending,
                 sizesAreLowerBounds,
                 firstUnreadOffsets,
                 slowestGroup,

@@ -249,7 +249,7 @@ public final class TopicBacklogs {
                 slowest, acknowledged, meterOf(topic, true).finishedFileBytes());
         TopicBacklog backlog = measure(meterOf(topic, opensFiles), topic, progress);
         if (features.isOn(Feature.HISTORY_FILES) && OriginProtection.appliesTo(topic)) {
-            return backlog.withCharges(origins.chargesOf(backlog, opensFiles));
+            return backlog.withProtection(origins.chargesOf(backlog, opensFiles), origins.protectsPendingOf(backlog));
         }
         return backlog;
     }

@@ -12,12 +12,18 @@ import java.util.Optional;
  * @param group the slowest consumer group of the topic, or of {@code failedMessageTopic} if that is present; empty if there is none
  * @param limitBytes the reserve or share that the unread messages fill; 0 if the cause is not a limit
  * @param failedMessageTopic the dead-letter or retry topic that holds most of the messages that fill the share
+ * @param isMostlyPending whether most of the topic's own messages in the share are delayed or half messages
  */
 public record WriteBlockedTopic(
-        TopicView topic, Optional<String> group, long limitBytes, Cause cause, Optional<String> failedMessageTopic) {
+        TopicView topic,
+        Optional<String> group,
+        long limitBytes,
+        Cause cause,
+        Optional<String> failedMessageTopic,
+        boolean isMostlyPending) {
 
     public WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes, Cause cause) {
-        this(topic, group, limitBytes, cause, Optional.empty());
+        this(topic, group, limitBytes, cause, Optional.empty(), false);
     }
 
     /** The limit that the topic has reached. */
@@ -55,6 +61,11 @@ public record WriteBlockedTopic(
         if (failedMessageTopic.isPresent()) {
             return rejects + "its dead letters and retries fill its share of " + ByteSizes.format(limitBytes) + "; "
                     + failedMessageRemedy(failedMessageTopic.get()) + ", or ask an operator to raise " + more;
+        }
+        if (isMostlyPending) {
+            return rejects + "its delayed and transactional messages fill its share of " + ByteSizes.format(limitBytes)
+                    + "; wait until they are consumed, find them with 'argosy timer list' and 'argosy txn list' and cancel"
+                    + " them, or ask an operator to raise " + more;
         }
         if (topic.isCompacted() && cause != Cause.RESERVE) {
             return rejects + "it is compacted, and its messages fill its share of " + ByteSizes.format(limitBytes)

@@ -5,8 +5,11 @@ import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.BatchReader.Bounds;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.ProgressChange;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -51,6 +55,18 @@ class FinishedMessagesTest extends GatedHistoryFixture {
         assertThat(messages(ledger)).hasSize(225);
         assertThat(messages(jobs).get(0).bytes()).isEqualTo(failing);
         assertThat(lostCount("workers")).isZero();
+    }
+
+    @Test
+    void reserveKeepsTheNewestMessagesBehindAnUnreadOne() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        var reserve = Optional.of(TopicReserve.withoutLimits(8L * MESSAGE_BYTES));
+        leader.commit(new ConfigureTopic(now(), "jobs", TopicSettings.NONE.withReserve(reserve)));
+        sendAcknowledged("workers", jobs, 56);
+
+        send(createTopic("clicks", DELETE_OLDEST), 100);
+
+        assertThat(offsets(jobs)).hasSizeLessThan(40).startsWith(0L).endsWith(50L, 51L, 52L, 53L, 54L, 55L, 56L);
     }
 
     @Test

@@ -264,7 +264,7 @@ class NeededMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
-    void pendingRetriesCountAgainstTheShareOfAProtectedTopicThatTheirConsumerGroupReads() {
+    void pendingRetriesOfAConsumerGroupThatReadsAProtectedTopicReduceAllShares() {
         int ledger = createTopic("ledger", REFUSE);
         int holder = createTopic(RETRIES, DELETE_OLDEST);
         change("payers", ledger, new ProgressChange.Opened(0));
@@ -273,7 +273,8 @@ class NeededMessagesTest extends GatedHistoryFixture {
             storeDelayed(holder);
         }
 
-        assertThat(offer(ledger, 500)).isBetween(200, 220);
+        assertThat(offer(ledger, 500)).isBetween(225, 240);
+        assertThat(rejection(ledger).orElseThrow()).doesNotContain("retries");
     }
 
     @Test
@@ -320,6 +321,18 @@ class NeededMessagesTest extends GatedHistoryFixture {
 
         assertThat(delayed).isBetween(35, 45);
         assertThat(rejection(ledger).orElseThrow()).contains("topic ledger", "share");
+    }
+
+    @Test
+    void errorNamesPendingMessagesThatFillAShare() {
+        assertThat(offer(createTopic("orders", REFUSE), 500)).isLessThan(500);
+        int ledger = createTopic("ledger", REFUSE);
+
+        for (int i = 0; i < 90; i++) {
+            storeDelayed(ledger);
+        }
+
+        assertThat(rejection(ledger).orElseThrow()).contains("argosy timer list");
     }
 
     @Test

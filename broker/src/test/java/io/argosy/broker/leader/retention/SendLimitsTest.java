@@ -99,7 +99,7 @@ class SendLimitsTest extends SpaceFixture {
 
     private Optional<String> copyRejection(Topic origin, Topic holder, long copiedBytes) {
         TopicBacklog copies =
-                holder.backlog().withCharges(List.of(new TopicBacklog.Charge(origin.view(), copiedBytes)));
+                holder.backlog().withProtection(List.of(new TopicBacklog.Charge(origin.view(), copiedBytes)), false);
         return new SendLimits(limits(), List.of(), List.of(origin.backlog(), copies))
                 .copyRejectionReason(holder.view(), true);
     }

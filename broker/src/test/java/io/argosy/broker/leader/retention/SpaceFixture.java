@@ -91,6 +91,7 @@ abstract class SpaceFixture {
                     FinishedMessages.NONE,
                     List.of(),
                     false,
+                    false,
                     any ? Map.of(0, 0L) : Map.of(),
                     Optional.of("slow").filter(group -> any),
                     any ? 1 : TopicBacklog.NOTHING_UNREAD,
