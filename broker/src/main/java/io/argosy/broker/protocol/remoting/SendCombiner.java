@@ -27,7 +27,8 @@ final class SendCombiner {
     /** The number of sends in flight from which later ones wait. Few producers with blocking sends reach it. */
     static final int BUSY_SENDS = 32;
 
-    private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+    /** Longer than a commit under load, so that it ends a wait only if the earlier sends are throttled or stalled. */
+    private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** A call has the earliest deadline of its sends, so this is the most time that a send can lose. */
     private static final long DEADLINE_SPREAD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
