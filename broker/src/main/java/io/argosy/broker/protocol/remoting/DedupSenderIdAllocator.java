@@ -34,12 +34,20 @@ final class DedupSenderIdAllocator {
     }
 
     synchronized long senderIdOf(List<String> messageIds) {
-        if (sentMessageIdHashes.size() >= MESSAGE_IDS_PER_SENDER_MAX
-                || messageIds.stream().anyMatch(id -> sentMessageIdHashes.contains(id.hashCode()))) {
+        if (sentMessageIdHashes.size() >= MESSAGE_IDS_PER_SENDER_MAX || hasSentAny(messageIds)) {
             currentSenderId = newId();
             sentMessageIdHashes = new HashSet<>();
         }
         messageIds.forEach(id -> sentMessageIdHashes.add(id.hashCode()));
         return currentSenderId;
+    }
+
+    private boolean hasSentAny(List<String> messageIds) {
+        for (String id : messageIds) {
+            if (sentMessageIdHashes.contains(id.hashCode())) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -195,15 +195,16 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Escapes the text for a gRPC header, which must be ASCII. */
     private static String escapeHeaderValue(String text) {
-        StringBuilder out = new StringBuilder(text.length());
-        text.chars().forEach(c -> {
-            if (c > ' ' && c < 127) {
-                out.append((char) c);
-            } else {
-                out.append('%').append(Integer.toHexString(c));
+        StringBuilder out = new StringBuilder(0);
+        int copied = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c <= ' ' || c >= 127) {
+                out.append(text, copied, i).append('%').append(Integer.toHexString(c));
+                copied = i + 1;
             }
-        });
-        return out.toString();
+        }
+        return copied == 0 ? text : out.append(text, copied, text.length()).toString();
     }
 
     // ---- requests ----

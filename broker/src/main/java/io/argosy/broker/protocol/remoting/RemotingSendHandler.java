@@ -24,9 +24,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /** Handles the single and batch sends of remoting producers. */
 final class RemotingSendHandler {
@@ -180,8 +180,13 @@ final class RemotingSendHandler {
         MessageResult first = results.get(0);
         int queueId = first.queueId() == BrokerApi.UNKNOWN_QUEUE ? sentQueueId : first.queueId();
         Map<String, String> fields = new HashMap<>();
-        var offsetIds = results.stream().map(result -> offsetMessageIds.ofSentMessage(request, topic, queueId, result));
-        fields.put("msgId", offsetIds.map(OffsetMessageIds.Id::text).collect(Collectors.joining(",")));
+        StringJoiner offsetIds = new StringJoiner(",");
+        for (MessageResult result : results) {
+            offsetIds.add(offsetMessageIds
+                    .ofSentMessage(request, topic, queueId, result)
+                    .text());
+        }
+        fields.put("msgId", offsetIds.toString());
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
         first.transactionId()

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Provides the broker address (RocketMQ's "store host") that is written into messages for remoting clients. Clients
@@ -30,6 +31,11 @@ final class StoreHostResolver {
     private Optional<InetAddress> address = Optional.empty();
     private long refreshAtMillis;
 
+    /** The master in one list of broker groups. The routes return the same list for many messages. */
+    private record Master(List<RouteSource.BrokerGroup> groups, Replica replica) {}
+
+    private volatile @Nullable Master lastMaster;
+
     StoreHostResolver(RouteSource routes, HostResolver resolver, InstantSource clock) {
         this.routes = routes;
         this.resolver = resolver;
@@ -42,8 +48,18 @@ final class StoreHostResolver {
         if (own.isEmpty() || own.get(0).replicas().isEmpty()) {
             return Optional.empty();
         }
-        Replica master = RemotingRouteHandler.masterReplica(own.get(0));
+        Replica master = masterOf(own);
         return addressOf(master.clientHost()).map(known -> HostAddress.of(known, master.clientPort()));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would cost more than finding the master.
+    private Replica masterOf(List<RouteSource.BrokerGroup> groups) {
+        Master master = lastMaster;
+        if (master == null || master.groups != groups) {
+            master = new Master(groups, RemotingRouteHandler.masterReplica(groups.get(0)));
+            lastMaster = master;
+        }
+        return master.replica;
     }
 
     private synchronized Optional<InetAddress> addressOf(String name) {

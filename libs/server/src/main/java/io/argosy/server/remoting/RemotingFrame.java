@@ -50,6 +50,9 @@ public record RemotingFrame(
     private static final int BINARY_HEADER_FIXED_BYTES = 21;
 
     private static final int MEMORY_OVERHEAD_BYTES = 500;
+    /** Holds the header fields of a signed send without growing. */
+    private static final int FIELD_MAP_CAPACITY = 32;
+
     private static final int RESPONSE_FLAG = 1;
     private static final int ONE_WAY_FLAG = 2;
     private static final int HEADER_LENGTH_MASK = 0xff_ffff;
@@ -82,7 +85,7 @@ public record RemotingFrame(
         if (!RequestCode.isSend(this) || RequestCode.SEND.matches(this) || RequestCode.REPLY.matches(this)) {
             return fields;
         }
-        Map<String, String> named = new HashMap<>();
+        Map<String, String> named = new HashMap<>(FIELD_MAP_CAPACITY);
         fields.forEach((name, value) -> {
             int at = name.length() == 1 ? name.charAt(0) - 'a' : -1;
             named.put(
@@ -193,7 +196,7 @@ public record RemotingFrame(
         int flag = header.getInt();
         String remark = readString(header, header.getInt());
         int end = header.getInt() + header.position();
-        Map<String, String> fields = new LinkedHashMap<>();
+        Map<String, String> fields = new LinkedHashMap<>(FIELD_MAP_CAPACITY);
         while (header.position() < end) {
             String name = readString(header, header.getShort());
             fields.put(name, readString(header, header.getInt()));

@@ -124,10 +124,8 @@ public final class RemotingRequest {
     }
 
     public long longFieldOr(String name, long other) {
-        return findField(name)
-                .filter(text -> !text.equals("null"))
-                .map(text -> longField(name, text))
-                .orElse(other);
+        String text = fields.get(name);
+        return text == null || text.equals("null") ? other : longField(name, text);
     }
 
     private static long longField(String name, String text) {
