@@ -22,8 +22,6 @@ import java.util.function.LongSupplier;
  */
 final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
 
-    private static final int WORKERS = 2;
-
     private final String threadNameSuffix;
     private final int readThreads;
     private final LongSupplier nanoClock;
@@ -35,7 +33,7 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
      * Creates the factory and its worker pool.
      *
      * @param threadNameSuffix the suffix of the thread names
-     * @param readThreads the size of each pool that reads stored batches
+     * @param readThreads the size of the worker pool, and of each pool that reads stored batches
      * @param onFatal stops the replica when an event loop dies, because the replica could then no longer serve requests
      *     as leader
      */
@@ -45,7 +43,7 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
         this.workers =
-                Executors.newFixedThreadPool(WORKERS, DaemonThreads.numbered("consume-worker-" + threadNameSuffix));
+                Executors.newFixedThreadPool(readThreads, DaemonThreads.numbered("consume-worker-" + threadNameSuffix));
     }
 
     @Override
