@@ -245,6 +245,7 @@ final class BrokerListenerWiring {
                 leader.batchReader(),
                 metadata,
                 readReplicas,
+                leader.consumeService().newFollowerPulls(readReplicas::admitFollowerRead),
                 state.topics(),
                 state.features(),
                 replica.metrics,

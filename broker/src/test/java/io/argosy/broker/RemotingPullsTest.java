@@ -18,6 +18,7 @@ import io.argosy.server.remoting.RemotingSocket.Stored;
 import io.argosy.wire.auth.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -155,6 +156,49 @@ class RemotingPullsTest {
 
             assertThat(pull(consumer, "paused", 2, Map.of()).remark()).contains("paused");
         }
+    }
+
+    @Test
+    void followerServesABacklogAndItsWaitingPullContinuesAtTheNextLeader() throws Exception {
+        int leader = cluster.awaitLeader();
+        int follower = leader % 3 + 1;
+        send("backlog", 8, Map.of());
+        Map<String, String> two = Map.of("maxMsgNums", "2");
+        double deliveredBefore = metric(follower, "argosy_deliver_total");
+        try (RemotingSocket consumer = connect(follower, "app")) {
+            // A slow machine can let each permit expire.
+            await().untilAsserted(() -> {
+                for (long offset = 0; offset < 8; offset += 2) {
+                    assertThat(offsets(pull(consumer, "backlog", offset, two))).containsExactly(offset, offset + 1);
+                }
+                assertThat(metric(follower, "argosy_deliver_total")).isGreaterThan(deliveredBefore);
+            });
+            startLongPoll(consumer, "backlog", 8);
+
+            cluster.transferLeadership(follower % 3 + 1);
+            send("backlog", 1, Map.of());
+
+            assertThat(offsets(consumer.nextFrame())).containsExactly(8L);
+        }
+    }
+
+    @Test
+    void followerForwardsEveryPullOfARetryTopic() throws Exception {
+        int follower = cluster.awaitLeader() % 3 + 1;
+        send("%RETRY%retried", 8, Map.of());
+        Map<String, String> fields = new HashMap<>(pullFields("%RETRY%retried", 0, Map.of("maxMsgNums", "2")));
+        fields.put("consumerGroup", "retried");
+        double deliveredBefore = metric(follower, "argosy_deliver_total");
+        try (RemotingSocket consumer = connect(follower, "app")) {
+            await().untilAsserted(() -> {
+                cluster.advanceTime(Duration.ofSeconds(10));
+                for (long offset = 0; offset < 8; offset += 2) {
+                    fields.put("queueOffset", Long.toString(offset));
+                    assertThat(offsets(consumer.call(PULL_CODE, fields, ""))).containsExactly(offset, offset + 1);
+                }
+            });
+        }
+        assertThat(metric(follower, "argosy_deliver_total")).isEqualTo(deliveredBefore);
     }
 
     private static void pause(String group) throws Exception {

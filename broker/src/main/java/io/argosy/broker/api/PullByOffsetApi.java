@@ -35,6 +35,7 @@ public interface PullByOffsetApi {
      * @param group the name of the consumer group, including its namespace
      * @param messagesMax the maximum number of messages to return; the broker may lower it
      * @param waitMax how long to wait for a message; the broker may shorten it
+     * @param asksForPermit whether the pull comes from a follower that wants a {@link FollowerPermit}
      */
     record PullRequest(
             String group,
@@ -43,19 +44,42 @@ public interface PullByOffsetApi {
             RawFilterExpression filter,
             int messagesMax,
             Duration waitMax,
-            PullMode mode) {
+            PullMode mode,
+            boolean asksForPermit) {
+
+        public PullRequest(
+                String group,
+                QueueName queue,
+                long offset,
+                RawFilterExpression filter,
+                int messagesMax,
+                Duration waitMax,
+                PullMode mode) {
+            this(group, queue, offset, filter, messagesMax, waitMax, mode, false);
+        }
 
         public PullRequest withNames(String fullGroup, String fullTopic) {
-            return new PullRequest(
-                    fullGroup, new QueueName(fullTopic, queue.queueId()), offset, filter, messagesMax, waitMax, mode);
+            QueueName fullQueue = new QueueName(fullTopic, queue.queueId());
+            return new PullRequest(fullGroup, fullQueue, offset, filter, messagesMax, waitMax, mode, asksForPermit);
         }
 
         /** Returns the request with which a pull continues elsewhere, after it has waited for this long. */
         public PullRequest afterWaiting(long nanos) {
             Duration left = Duration.ofNanos(Math.max(0, waitMax.toNanos() - nanos));
-            return new PullRequest(group, queue, offset, filter, messagesMax, left, mode);
+            return new PullRequest(group, queue, offset, filter, messagesMax, left, mode, asksForPermit);
+        }
+
+        public PullRequest askingForPermit() {
+            return new PullRequest(group, queue, offset, filter, messagesMax, waitMax, mode, true);
         }
     }
+
+    /**
+     * The leader's consent that a follower serves the next pulls of a consumer in one queue.
+     *
+     * @param endOffset the end of the queue on the leader, by which the follower measures its lag
+     */
+    record FollowerPermit(int topicId, long endOffset) {}
 
     /**
      * The result of reading a queue by offset.
@@ -66,7 +90,15 @@ public interface PullByOffsetApi {
      *     to a deleted topic of the same name. A RocketMQ remoting consumer gets {@code OFFSET_NOT_FOUND} in the last
      *     case too, and {@code PRECONDITION_FAILED} if a restore may have undone the offset.
      */
-    record PullResult(List<DeliveredMessage> messages, long nextOffset, Optional<BrokerError> error) {
+    record PullResult(
+            List<DeliveredMessage> messages,
+            long nextOffset,
+            Optional<BrokerError> error,
+            Optional<FollowerPermit> permit) {
+
+        public PullResult(List<DeliveredMessage> messages, long nextOffset, Optional<BrokerError> error) {
+            this(messages, nextOffset, error, Optional.empty());
+        }
 
         public static PullResult empty(ErrorCode code, String text, long nextOffset) {
             return new PullResult(List.of(), nextOffset, Optional.of(new BrokerError(code, text)));

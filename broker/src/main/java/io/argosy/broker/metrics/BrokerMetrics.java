@@ -100,7 +100,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
         this.registry = registry;
         this.nanoClock = nanoClock;
         this.delivered = Counter.builder("argosy.deliver")
-                .description("Messages delivered to consumers (leader only)")
+                .description("Messages delivered to consumers. Followers count the remoting pulls that they serve")
                 .register(registry);
         this.leaderChanges = Counter.builder("argosy.raft.leader.changes")
                 .description("Leader changes that this replica has seen")

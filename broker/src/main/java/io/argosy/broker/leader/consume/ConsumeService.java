@@ -2,6 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.BatchReader;
 import io.argosy.broker.api.ConsumerOffsetApi;
+import io.argosy.broker.api.FollowerPullApi;
 import io.argosy.broker.api.PullByOffsetApi;
 import io.argosy.broker.api.ReceiveAndAckApi;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
@@ -56,6 +57,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -119,6 +121,7 @@ public final class ConsumeService implements AutoCloseable {
     private final RecreatedTopicOffsetGuard offsetGuard;
     private final StartOffsetResolver startOffsets;
     private final PullService pulls;
+    private final AppendWaiters followerPullWaiters = new AppendWaiters();
     private final OffsetService offsets;
     private final DeliveryLeadershipCheck leadershipCheck;
     private final ReceiveAndAckService receiveService;
@@ -281,6 +284,7 @@ public final class ConsumeService implements AutoCloseable {
 
     /** Notifies waiting consumers that a queue has new messages. Called on the thread that applies Raft log entries. */
     void onAppended(int topicId, int queueId, long maxOffset) {
+        followerPullWaiters.onAppended(topicId, queueId, maxOffset);
         if (!shared.hasHadConsumers().get()) {
             // No consumer has asked this replica for messages, as is usual on a follower. Skip the notification,
             // because waking the event loop would cost more than applying the message batch did.
@@ -327,6 +331,11 @@ public final class ConsumeService implements AutoCloseable {
 
     public PullByOffsetApi pulls() {
         return pulls;
+    }
+
+    /** @param admitsReadInTerm tests whether this replica follows the leader of a term, and may serve reads */
+    public FollowerPullApi newFollowerPulls(LongPredicate admitsReadInTerm) {
+        return new FollowerPullService(shared, followerPullWaiters, admitsReadInTerm);
     }
 
     public ConsumerOffsetApi offsets() {

@@ -17,12 +17,10 @@ import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,6 +39,9 @@ final class PullService implements PullByOffsetApi {
     private static final Logger log = LoggerFactory.getLogger(PullService.class);
 
     private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A consumer that gets each message on its own keeps the leader's latency, because a follower applies messages later. */
+    private static final int PERMIT_MESSAGES_MIN = 2;
 
     private final ConsumeContext shared;
     private final RecreatedTopicOffsetGuard offsetGuard;
@@ -78,8 +79,10 @@ final class PullService implements PullByOffsetApi {
         private final String group;
         private final TopicView topic;
         private final int queueId;
+        private final PulledQueue queue;
         private final MessageFilter filter;
         private final boolean usesRemotingProtocol;
+        private final boolean asksForPermit;
 
         /**
          * The client's last read position in the queue, which is tracked to detect offsets from a deleted topic of the
@@ -112,8 +115,10 @@ final class PullService implements PullByOffsetApi {
             this.topic = access.requireAuthorizedTopic(
                     context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.validateQueueId(topic, request.queue());
+            this.queue = new PulledQueue(shared, topic.topicId(), queueId);
             this.filter = shared.dependencies().liveness().compile(request.filter());
             this.usesRemotingProtocol = request.mode() == PullMode.REMOTING_CONSUMER;
+            this.asksForPermit = usesRemotingProtocol && request.asksForPermit();
             this.requestedOffset = ConsumeValidator.validateOffset(request.offset());
             this.nextOffset = requestedOffset;
             this.clientPosition = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolConsumerGroup(group)
@@ -159,7 +164,17 @@ final class PullService implements PullByOffsetApi {
             shared.dependencies().workers().execute(this::load);
         }
 
+        /** Learns from the requested offset how far a follower has served the consumer. */
+        private void recordReturnFromFollower() {
+            if (usesRemotingProtocol
+                    && clientPosition.isPresent()
+                    && clientPosition.get().recordReturnFromFollower(requestedOffset)) {
+                remotingGroups.onPulled(new GroupQueueKey(group, topic.topicId(), queueId), requestedOffset);
+            }
+        }
+
         private void load() {
+            recordReturnFromFollower();
             Optional<Pause> pause = clientPosition.isPresent() ? shared.pauseOf(group) : Optional.empty();
             if (pause.isPresent()) {
                 memory.release();
@@ -224,7 +239,7 @@ final class PullService implements PullByOffsetApi {
         /** A lookup of one message also finds an unacknowledged message between gaps. */
         private Bounds bounds() {
             QueueMessageSource queues = shared.queueMessages();
-            Bounds bounds = Bounds.of(queues, topic.topicId(), queueId);
+            Bounds bounds = queue.bounds();
             boolean findsOne = clientPosition.isEmpty()
                     && messagesMax == 1
                     && nextOffset < bounds.minOffset()
@@ -266,27 +281,12 @@ final class PullService implements PullByOffsetApi {
         private CompletableFuture<ScanResult> scanQueue(long max) {
             MessageFilter applied =
                     usesRemotingProtocol ? remotingGroups.filterOfPull(context, group, topic.name(), filter) : filter;
-            long bytesMax = memory.loadBytesMax();
-            if (!applied.matchesAll()) {
-                return shared.progress()
-                        .context()
-                        .scanner()
-                        .scanQueue(topic.topicId(), queueId, applied, nextOffset, max, messagesMax, bytesMax);
-            }
-            return shared.queueMessages()
-                    .read(topic.topicId(), queueId, nextOffset, messagesMax, bytesMax)
-                    .thenApply(messages -> new ScanResult(
-                            messages.isEmpty()
-                                    ? nextOffset
-                                    : messages.get(messages.size() - 1).offset() + 1,
-                            messages));
+            return queue.scan(applied, nextOffset, max, messagesMax, memory.loadBytesMax());
         }
 
         private void onScanned(ScanResult scan) {
             // The scan passes over messages that were deleted meanwhile, which the consumer may have to be told.
-            boolean omitsNothing = !scan.matches().isEmpty()
-                    && scan.endOffset() - nextOffset == scan.matches().size();
-            if (!omitsNothing && bounds().minOffset() > nextOffset) {
+            if (PulledQueue.omitsOffsets(scan, nextOffset) && bounds().minOffset() > nextOffset) {
                 load();
                 return;
             }
@@ -309,31 +309,46 @@ final class PullService implements PullByOffsetApi {
                 }
                 return;
             }
-            if (!memory.growTo(messages.stream()
-                    .mapToLong(message -> message.bytes().remaining())
-                    .sum())) {
+            if (!memory.growTo(PulledQueue.sizeBytes(messages))) {
                 memory.release();
                 shared.loop().execute(this::awaitMemory);
                 return;
             }
-            List<DeliveredMessage> delivered = new ArrayList<>();
-            String localName = Namespaces.stripPrefix(context.namespace(), topic.name());
-            for (StoredMessage message : messages) {
-                delivered.add(new DeliveredMessage(
-                        message.bytes(),
-                        DeliveryMetadata.forPull(localName, queueId, message.offset(), message.timestampMillis())));
-            }
+            List<DeliveredMessage> delivered =
+                    queue.toDelivered(messages, Namespaces.stripPrefix(context.namespace(), topic.name()));
             if (usesRemotingProtocol) {
                 remotingGroups.onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
             }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
-            completion.complete(new PullResult(delivered, scan.endOffset(), Optional.empty()));
+            completion.complete(
+                    new PullResult(delivered, scan.endOffset(), Optional.empty(), grantPermit(delivered.size())));
             memory.release();
+        }
+
+        /** Only the leader knows the other members, on whom an SQL filter and the messages of a retry topic depend. */
+        private Optional<FollowerPermit> grantPermit(int deliveredCount) {
+            boolean followerCanServe = asksForPermit
+                    && deliveredCount >= PERMIT_MESSAGES_MIN
+                    && !filter.isSqlFilter()
+                    && !isRetryTopic()
+                    && clientPosition.isPresent()
+                    && !clientPosition.get().remembersDeletedTopic();
+            if (!followerCanServe) {
+                return Optional.empty();
+            }
+            clientPosition.orElseThrow().recordReadsAtFollower(requestedOffset);
+            shared.dependencies().raft().recordFollowerRead();
+            return Optional.of(
+                    new FollowerPermit(topic.topicId(), queue.bounds().maxOffset()));
+        }
+
+        private boolean isRetryTopic() {
+            return topic.name().startsWith(ResourceNames.RETRY_PREFIX);
         }
 
         private boolean isRetryForOtherMembers(StoredMessage message) {
             return usesRemotingProtocol
-                    && topic.name().startsWith(ResourceNames.RETRY_PREFIX)
+                    && isRetryTopic()
                     && remotingGroups.isRetryForOtherMembers(context, group, message);
         }
 

@@ -23,7 +23,7 @@ final class RecreatedTopicOffsetGuard {
      */
     private static final long MAY_COMMIT_STALE_OFFSETS_BIT = 1L << 32;
 
-    /** A client's offset in a deleted topic is not replicated, so a new leader must assume the highest value. */
+    /** The highest value, which a leader assumes for a client that has read from an earlier leader or from a follower. */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
     /**
@@ -121,6 +121,29 @@ final class RecreatedTopicOffsetGuard {
                             .filter(known -> known.topicId != topicId || known.mayCommitStaleOffsets)
                             .isPresent();
             store(new Position(topicId, requested, next, deletedOffset, redirected, term));
+        }
+
+        /** Returns whether commits are still compared with the client's offset in a deleted topic of the same name. */
+        boolean remembersDeletedTopic() {
+            return lastPosition().filter(last -> last.offsetInDeletedTopic != 0).isPresent();
+        }
+
+        /** Records that the client may have read any number of messages from this offset on. */
+        void recordReadsAtFollower(long requested) {
+            store(new Position(topicId, requested, UNKNOWN_OFFSET, 0, false, term));
+        }
+
+        /**
+         * Records the offset that a client requests after its reads at a follower, as the end of those reads. Returns
+         * whether there were such reads in this topic, rather than none or in a deleted one.
+         */
+        boolean recordReturnFromFollower(long offset) {
+            Position last = positions.get(key).orElse(null);
+            if (last == null || last.term != term || last.nextOffset != UNKNOWN_OFFSET || !last.contains(offset)) {
+                return false;
+            }
+            positions.put(key, new Position(last.topicId, last.requestedOffset, offset, 0, false, term));
+            return last.topicId == topicId;
         }
 
         /**

@@ -7,7 +7,7 @@
  * <p>{@link ConsumeService} assembles the handlers {@link ReceiveAndAckService}, {@link PullService} and {@link OffsetService}, which
  * share a {@link ConsumeContext}, and the operators' commands in {@link ConsumerGroupAdmin}. Requests arrive on any
  * thread and are decided on the event loop. Workers look up and read messages, and complete the requests that return
- * them. {@link BatchLoader} has its own threads, and also serves followers.
+ * them. {@link BatchLoader} has its own threads, and also serves followers, as does {@link FollowerPullService}.
  * This package knows no client protocol, connections or forwarding.
  */
 @NullMarked

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.common;
 
 import io.argosy.broker.api.BatchReader;
 import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.FollowerPullApi;
 import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.api.ReadReplicaApi;
 import io.argosy.broker.leader.access.ClientAuthorizer;
@@ -39,6 +40,7 @@ public record BrokerServices(
         BatchReader batchReader,
         ClusterMetadataApi metadata,
         ReadReplicaApi readReplicas,
+        FollowerPullApi followerPulls,
         TopicCatalog topics,
         FeatureLevel features,
         ProtocolMetrics metrics,

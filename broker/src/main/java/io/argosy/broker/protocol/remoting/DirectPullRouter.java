@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Passes the pulls of remoting consumers directly to this replica's API, so that their messages are encoded only once
  * (ADR 119). A pull is forwarded instead if it needs what only forwarding provides: the admission of a new client, a
- * quota, or another replica. Thread-safe.
+ * quota, or a decision of the leader. Thread-safe.
  */
 final class DirectPullRouter implements PullRouter {
 
@@ -51,7 +51,7 @@ final class DirectPullRouter implements PullRouter {
         AuthenticationResult identity =
                 services.authorizer().identify(ClientHeaders.of(request.grpcHeaders(context.clientId())));
         CallContext caller = context.withIdentity(identity);
-        if (!services.leadership().view().isLeader() || !isAdmittedWithoutQuota(caller, request.connection.client())) {
+        if (!isAdmittedWithoutQuota(caller, request.connection.client())) {
             forwarding.pull(context, pull, completion);
             return;
         }
@@ -106,7 +106,11 @@ final class DirectPullRouter implements PullRouter {
         void start() {
             register();
             try {
-                services.api().pulls().pull(caller, pull, this);
+                if (services.leadership().view().isLeader()) {
+                    services.api().pulls().pull(caller, pull, this);
+                } else {
+                    services.followerPulls().pullLocally(caller, pull, this);
+                }
             } catch (BrokerError rejection) {
                 reject(rejection);
             }
@@ -157,7 +161,8 @@ final class DirectPullRouter implements PullRouter {
         public void notLeader() {
             request.runLater(() -> {
                 if (!isCancelled()) {
-                    forwarding.pull(caller, pull.afterWaiting(elapsedNanos()), completion);
+                    services.followerPulls()
+                            .pullFromLeader(forwarding, caller, pull.afterWaiting(elapsedNanos()), completion);
                 }
             });
         }

@@ -25,6 +25,7 @@ import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.broker.api.GroupMembershipApi.WatchResult;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.broker.api.Publisher.SendResult;
+import io.argosy.broker.api.PullByOffsetApi.FollowerPermit;
 import io.argosy.broker.api.PullByOffsetApi.PullMode;
 import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
@@ -58,6 +59,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -106,6 +108,9 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
                 .setType(request.filter().sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(request.filter().text());
         pull.setLongPollingTimeout(toProto(request.waitMax()));
+        if (request.asksForPermit()) {
+            FollowerPermitFields.askForPermit(pull);
+        }
         originalRequest.startInProcessStreamingCall(
                 getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
                     try {
@@ -121,11 +126,16 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
         List<DeliveredMessage> messages = new ArrayList<>();
         Status status = Statuses.OK;
         long nextOffset = request.offset();
+        Optional<FollowerPermit> permit = Optional.empty();
         for (ByteString response : responses) {
             CodedInputStream in = response.newCodedInput();
             switch (WireFormat.getTagFieldNumber(in.readTag())) {
                 case PullMessageResponse.STATUS_FIELD_NUMBER -> status = Status.parseFrom(in.readBytes());
-                case PullMessageResponse.NEXT_OFFSET_FIELD_NUMBER -> nextOffset = in.readInt64();
+                case PullMessageResponse.NEXT_OFFSET_FIELD_NUMBER -> {
+                    PullMessageResponse last = PullMessageResponse.parseFrom(response);
+                    nextOffset = last.getNextOffset();
+                    permit = FollowerPermitFields.permitOf(last);
+                }
                 case PullMessageResponse.MESSAGE_FIELD_NUMBER -> {
                     ByteString message = response.substring(response.size() - in.readUInt32());
                     messages.add(new DeliveredMessage(
@@ -134,7 +144,7 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
                 default -> {}
             }
         }
-        return new PullResult(messages, nextOffset, ErrorStatusMapper.toBrokerError(status));
+        return new PullResult(messages, nextOffset, ErrorStatusMapper.toBrokerError(status), permit);
     }
 
     /** Reads the offset and the store time from the system properties of a message, and skips all other fields. */

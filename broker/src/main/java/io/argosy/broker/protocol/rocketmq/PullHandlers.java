@@ -50,7 +50,8 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
                 ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, ReceiveAndPullFieldCodec.BATCH_MAX),
                 ReceiveAndPullFieldCodec.longPollTimeout(
                         request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
-                isFromRemotingClient(request) ? PullMode.REMOTING_CONSUMER : mode);
+                isFromRemotingClient(request) ? PullMode.REMOTING_CONSUMER : mode,
+                FollowerPermitFields.asksForPermit(request));
         // The remoting format has its own checksum, which the replica with the client's connection computes.
         DeliveredMessageEncoder messages = isFromRemotingClient(request) ? encoder.withoutDigest() : encoder;
         pullApi.pull(context, decoded, sink.streamingCallback(result -> encodeResponses(result, messages)));
@@ -63,8 +64,9 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
         responses.add(response.build().toByteString());
         result.messages()
                 .forEach(message -> responses.add(encoder.encodeResponse(message.bytes(), message.metadata())));
-        responses.add(
-                response.clear().setNextOffset(result.nextOffset()).build().toByteString());
+        response.clear().setNextOffset(result.nextOffset());
+        result.permit().ifPresent(permit -> FollowerPermitFields.addPermit(response, permit));
+        responses.add(response.build().toByteString());
         return responses;
     }
 

@@ -103,6 +103,7 @@ final class FakeReplica {
                 /* batchReader= */ null,
                 /* metadata= */ null,
                 /* readReplicas= */ null,
+                /* followerPulls= */ null,
                 /* topics= */ null,
                 /* features= */ null,
                 /* metrics= */ null,

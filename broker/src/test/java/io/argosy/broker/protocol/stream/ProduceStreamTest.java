@@ -137,6 +137,7 @@ final class ProduceStreamTest {
                 /* batchReader= */ null,
                 /* metadata= */ null,
                 /* readReplicas= */ null,
+                /* followerPulls= */ null,
                 /* topics= */ null,
                 /* features= */ null,
                 new BrokerMetrics(new SimpleMeterRegistry(), timers::nanoTime),

@@ -196,12 +196,14 @@ public final class MetricCatalog {
                     "argosy_token_keys_age_seconds",
                     "Longest time since the keys of a token issuer were fetched; normally below 300, and 0 without an issuer"),
             gauge("argosy_feature_level", "Feature level of the broker group; the same on all its replicas"),
-            counter("argosy_deliver_total", "Messages delivered to consumers (leader only)"),
+            counter(
+                    "argosy_deliver_total",
+                    "Messages delivered to consumers. Followers count the remoting pulls that they serve"),
             histogram(
                     "argosy_call_latency_seconds",
                     "Time from the arrival of a request to the end of its response, including long polling"
                             + " (leader only). The method Produce measures batches from Argosy Java producers."
-                            + " Methods that start with Kafka are measured on all replicas",
+                            + " PullMessage and the methods that start with Kafka are measured on all replicas",
                     "method"),
             counter(
                     "argosy_refused_total",
