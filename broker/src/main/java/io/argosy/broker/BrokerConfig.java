@@ -99,18 +99,29 @@ public record BrokerConfig(
      * The parts of {@link RaftConfig} that the broker configuration sets.
      *
      * @param replicasPerDisk the number of replicas that divide the free space of this replica's disk
+     * @param peerPlaintext whether log entries are sent without TLS between this replica and peers with the same setting
      */
     public record Raft(
             ElectionTiming timing,
             RaftConfig.ReplicationLimits limits,
             RaftConfig.StorageConfig storage,
-            int replicasPerDisk) {
+            int replicasPerDisk,
+            boolean peerPlaintext) {
         public static final Raft DEFAULT = new Raft(
                 ElectionTiming.DEFAULT, RaftConfig.ReplicationLimits.DEFAULT, RaftConfig.StorageConfig.DEFAULT);
 
         /** Creates the settings of a replica that has its own disk. */
         public Raft(ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage) {
             this(timing, limits, storage, 1);
+        }
+
+        /** Creates the settings of a replica that always uses TLS. */
+        public Raft(
+                ElectionTiming timing,
+                RaftConfig.ReplicationLimits limits,
+                RaftConfig.StorageConfig storage,
+                int replicasPerDisk) {
+            this(timing, limits, storage, replicasPerDisk, false);
         }
     }
 

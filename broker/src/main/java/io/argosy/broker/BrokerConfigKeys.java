@@ -131,6 +131,12 @@ final class BrokerConfigKeys {
             ConfigKey.of("peer.host", ServerConfigKeys.HOST, "127.0.0.1", "Listen address for Raft replication");
     static final ConfigKey<Integer> PEER_PORT =
             ConfigKey.of("peer.port", ServerConfigKeys.PORT, 10912, "Port for Raft replication");
+    static final ConfigKey<Boolean> PEER_PLAINTEXT = ConfigKey.of(
+            "peer.plaintext",
+            ConfigValueType.bool(),
+            false,
+            "Replicate the log without TLS between replicas that both have this setting. Use it only on a network that"
+                    + " encrypts and authenticates all traffic");
     static final ConfigKey<String> ADMIN_HOST = ConfigKey.of(
             "admin.host",
             ServerConfigKeys.HOST,
@@ -362,6 +368,7 @@ final class BrokerConfigKeys {
             CLIENT_ANONYMOUS_ACCESS_SCOPE,
             PEER_HOST,
             PEER_PORT,
+            PEER_PLAINTEXT,
             ServerConfigKeys.PEER_TLS,
             ServerConfigKeys.PEER_TLS_CERTIFICATE,
             ServerConfigKeys.PEER_TLS_KEY,
@@ -455,7 +462,12 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_KAFKA),
                         c.get(CLIENT_KAFKA_LOCAL_ADMIN),
                         c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
-                        new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c), c.get(REPLICAS_PER_DISK)),
+                        new BrokerConfig.Raft(
+                                timing,
+                                replicationLimits(c),
+                                storageConfig(c),
+                                c.get(REPLICAS_PER_DISK),
+                                c.get(PEER_PLAINTEXT)),
                         new TopicDefaults(
                                 new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)),
                                 c.get(TOPIC_RETENTION),
@@ -492,6 +504,14 @@ final class BrokerConfigKeys {
         if (config.get(ELECTION_TIMEOUT_MAX).compareTo(electionMin) <= 0) {
             conflicts.add(config.conflictMessage(
                     "raft.electionMax must be above raft.electionMin", ELECTION_TIMEOUT_MAX, ELECTION_TIMEOUT_MIN));
+        }
+        if (config.get(PEER_PLAINTEXT)
+                && config.get(ServerConfigKeys.PEER_TLS_CA).isPresent()) {
+            conflicts.add(config.conflictMessage(
+                    "peer.plaintext cannot be combined with peer.tlsCa, because a plaintext connection has no"
+                            + " certificate; remove one of them",
+                    PEER_PLAINTEXT,
+                    ServerConfigKeys.PEER_TLS_CA));
         }
         List<ListenAddressKeys> listeners = List.of(
                 new ListenAddressKeys(ServerConfigKeys.CLIENT_HOST, CLIENT_PORT),

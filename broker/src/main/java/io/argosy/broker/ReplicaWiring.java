@@ -115,7 +115,16 @@ final class ReplicaWiring {
                 context.random,
                 context.nanoClock,
                 context.clock,
-                peerServices);
+                peerServices,
+                config.raft().peerPlaintext());
+        metrics.registerGauge(
+                "argosy.raft.plaintext.allowed",
+                "1 if peer.plaintext is set",
+                () -> config.raft().peerPlaintext() ? 1 : 0);
+        metrics.registerGauge(
+                "argosy.raft.plaintext.peers",
+                "Replicas to which this replica is connected without TLS",
+                transport::plaintextPeerCount);
         node = new LateBoundRaftNodeProxy(
                 metrics.commitLatencyRecorder().andThen(commitLatency::record), context.nanoClock);
         messageLog = new MessageLog(node::log);

@@ -248,6 +248,16 @@ final class BrokerConfigTest {
                         "client.tlsCertificate: client.tlsCertificate and client.tlsKey must be set together");
     }
 
+    @Test
+    void plaintextIsOffByDefaultAndExcludesACaBetweenServers() {
+        assertThat(config(MINIMAL_YAML).raft().peerPlaintext()).isFalse();
+        assertThat(config(MINIMAL_YAML, "peer.plaintext=true").raft().peerPlaintext())
+                .isTrue();
+        assertThatThrownBy(
+                        () -> config(MINIMAL_YAML + "peer: {plaintext: true, tlsCertificate: c, tlsKey: k, tlsCa: a}"))
+                .hasMessageContaining("peer.plaintext cannot be combined with peer.tlsCa");
+    }
+
     /** Rewritten with {@code -Ddocs.rewrite=true}. */
     @Test
     void everyKeyIsDocumented() throws Exception {

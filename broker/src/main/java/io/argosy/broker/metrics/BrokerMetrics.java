@@ -87,6 +87,8 @@ public final class BrokerMetrics implements ProtocolMetrics {
             "argosy.working.memory.bytes",
             "argosy.working.memory.bytes.max",
             "argosy.raft.follower.lag.seconds",
+            "argosy.raft.plaintext.allowed",
+            "argosy.raft.plaintext.peers",
             "argosy.waiting.overdue.seconds");
 
     private final MeterRegistry registry;

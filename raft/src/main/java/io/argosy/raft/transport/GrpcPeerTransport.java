@@ -26,6 +26,7 @@ import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.auth.PlaintextAccess;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
@@ -96,6 +97,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final PeerAuthenticator authenticator;
     private final PeerProver prover;
     private final int inboundBytesMax;
+    private final boolean allowsPlaintextAppends;
     private final AtomicLong sessionCounter;
     private final DuplicatePeerDetector duplicateDetector;
     private final LongSupplier nanoClock;
@@ -121,6 +123,28 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     private record StreamKey(ReplicaId from, PeerStreamKind kind) {}
 
+    /** Creates a transport that always uses TLS. */
+    public GrpcPeerTransport(
+            RaftConfig config,
+            UUID storeUuid,
+            LongSupplier recoveryEpoch,
+            PeerCredentials credentials,
+            SecureRandom random,
+            LongSupplier nanoClock,
+            MajorityWallClock clock,
+            HandlerRegistry extraServices) {
+        this(
+                config,
+                storeUuid,
+                recoveryEpoch,
+                credentials,
+                random,
+                nanoClock,
+                clock,
+                extraServices,
+                /* allowsPlaintextAppends= */ false);
+    }
+
     /**
      * Creates a transport whose authenticated gRPC server can also host services other than Raft.
      *
@@ -131,6 +155,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * @param clock receives the samples of the peers' wall clocks
      * @param extraServices the other services, which may be registered after startup because they depend on the Raft
      *     node
+     * @param allowsPlaintextAppends whether the append streams to and from peers that allow it too use no TLS (ADR 120)
      */
     public GrpcPeerTransport(
             RaftConfig config,
@@ -140,13 +165,15 @@ public final class GrpcPeerTransport implements PeerTransport {
             SecureRandom random,
             LongSupplier nanoClock,
             MajorityWallClock clock,
-            HandlerRegistry extraServices) {
+            HandlerRegistry extraServices,
+            boolean allowsPlaintextAppends) {
         this.config = config;
+        this.allowsPlaintextAppends = allowsPlaintextAppends;
         this.storeUuid = storeUuid;
         this.recoveryEpoch = recoveryEpoch;
         this.extraServices = extraServices;
         this.authenticator = new PeerAuthenticator(credentials, random, nanoClock);
-        this.prover = new PeerProver(credentials, config.groupName() + "/" + config.self(), random, CALL_TIMEOUT);
+        this.prover = new PeerProver(credentials, nameOf(config.self()), random, CALL_TIMEOUT);
         this.inboundBytesMax = config.limits().batchBytesMax() + LogEntry.PAYLOAD_BYTES_MAX + (1 << 16);
         this.sessionCounter = new AtomicLong(random.nextLong() >>> 2);
         this.duplicateDetector = new DuplicatePeerDetector(random.nextLong() | 1);
@@ -157,12 +184,19 @@ public final class GrpcPeerTransport implements PeerTransport {
         this.connectionContext = new OutboundPeerStream.ConnectionContext(timer, prover, random, inboundBytesMax);
     }
 
+    private String nameOf(ReplicaId replica) {
+        return config.groupName() + "/" + replica;
+    }
+
     @Override
     public void start(PeerListener peerListener) {
         listener = Optional.of(peerListener);
         NettyServerBuilder builder =
                 PeerEventLoops.configure(PeerEndpoints.serverBuilder(config.listenAddress(), inboundBytesMax));
-        authenticator.enableTlsAndAuthentication(builder);
+        var appends = new PlaintextAccess(
+                nameOf(config.self()), RaftPeerGrpc.getAppendMethod().getFullMethodName());
+        authenticator.enableTlsAndAuthentication(
+                builder, allowsPlaintextAppends ? Optional.of(appends) : Optional.empty());
         builder.addService(MarshallerOverrides.withAliasingMarshaller(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(extraServices);
         try {
@@ -257,8 +291,13 @@ public final class GrpcPeerTransport implements PeerTransport {
                     ? CONTROL_QUEUE_BYTES_MAX
                     : 2L * config.limits().inflightBytesMax() + config.limits().batchBytesMax();
             StreamEventHandler events = new StreamEventHandler(peer, kind, up);
+            Optional<String> plaintextName = allowsPlaintextAppends && kind == PeerStreamKind.APPEND
+                    ? Optional.of(nameOf(peer))
+                    : Optional.empty();
             byKind.put(
-                    kind, new OutboundPeerStream(peer, address.get(), kind, connectionContext, queueBytesMax, events));
+                    kind,
+                    new OutboundPeerStream(
+                            peer, address.get(), kind, plaintextName, connectionContext, queueBytesMax, events));
         }
         outboundStreams.put(peer, Map.copyOf(byKind));
         byKind.values().forEach(link -> schedule(link::dial, 0));
@@ -493,6 +532,14 @@ public final class GrpcPeerTransport implements PeerTransport {
         return rejectionsByPeer.entrySet().stream()
                 .findFirst()
                 .map(peer -> "replica " + peer.getKey() + " rejects connections from this replica: " + peer.getValue());
+    }
+
+    /** Returns the number of peers to which this replica has an open stream without TLS. */
+    public long plaintextPeerCount() {
+        return outboundStreams.values().stream()
+                .flatMap(byKind -> byKind.values().stream())
+                .filter(OutboundPeerStream::isOpenWithoutTls)
+                .count();
     }
 
     /** Returns the number of processes that this replica has found running on a copy of a peer's store. */

@@ -5,6 +5,7 @@ import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.grpc.PeerEventLoops;
 import io.argosy.wire.grpc.StatusDescription;
 import io.argosy.wire.name.HostPortFormat;
@@ -15,6 +16,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -23,6 +25,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -97,6 +100,10 @@ final class OutboundPeerStream {
     private final String addressText;
 
     private final PeerStreamKind kind;
+
+    /** The name to which a plaintext connection binds its authentication; empty if this stream always uses TLS. */
+    private final Optional<String> plaintextServerName;
+
     private final MethodDescriptor<OutboundRaftFrame, RaftFrame> method;
     private final ConnectionContext context;
     private final StreamListener listener;
@@ -106,6 +113,7 @@ final class OutboundPeerStream {
     private long backoffMillis;
     private boolean closed;
     private String lastFailureReason = "";
+    private String lastPlaintextRejection = "";
 
     /**
      * Creates a stream that is not connected yet.
@@ -116,6 +124,7 @@ final class OutboundPeerStream {
             ReplicaId peer,
             InetSocketAddress address,
             PeerStreamKind kind,
+            Optional<String> plaintextServerName,
             ConnectionContext context,
             long queueBytesMax,
             StreamListener listener) {
@@ -123,30 +132,78 @@ final class OutboundPeerStream {
         this.address = address;
         this.addressText = HostPortFormat.format(address);
         this.kind = kind;
+        this.plaintextServerName = plaintextServerName;
         this.method = kind.method();
         this.context = context;
         this.queueBytesMax = queueBytesMax;
         this.listener = listener;
     }
 
+    /** Each reconnect tries plaintext again, because the peer may have restarted with another setting. */
     void dial() {
+        connect(plaintextServerName.isPresent());
+    }
+
+    private void connect(boolean plaintext) {
         ConnectionAttempt attempt;
         synchronized (this) {
             if (closed) {
                 return;
             }
-            attempt = new ConnectionAttempt(
-                    PeerEventLoops.configure(context.prover().channelBuilder(address, context.inboundBytesMax()))
-                            .build());
+            NettyChannelBuilder channel = plaintext
+                    ? PeerEndpoints.channelBuilder(address, context.inboundBytesMax())
+                    : context.prover().channelBuilder(address, context.inboundBytesMax());
+            attempt = new ConnectionAttempt(PeerEventLoops.configure(channel).build(), plaintext);
             currentAttempt = Optional.of(attempt);
         }
-        var unused = context.prover().authenticate(attempt.channel).whenComplete((proved, failure) -> {
+        CompletableFuture<Void> authenticated = plaintext
+                ? context.prover().authenticatePlaintext(attempt.channel, plaintextServerName.orElseThrow())
+                : context.prover().authenticate(attempt.channel);
+        var unused = authenticated.whenComplete((proved, failure) -> {
             if (failure == null) {
                 attempt.open();
+            } else if (plaintext && isRejectionByPeer(Status.fromThrowable(failure))) {
+                attempt.channel.shutdownNow();
+                dialWithTls(Status.fromThrowable(failure));
             } else {
                 attempt.ended(failure);
             }
         });
+    }
+
+    /** A network error has a cause or is a timeout. It must not make two replicas use TLS that both allow plaintext. */
+    private static boolean isRejectionByPeer(Status status) {
+        return status.getCause() == null && status.getCode() != Status.Code.DEADLINE_EXCEEDED;
+    }
+
+    private void dialWithTls(Status plaintextRejection) {
+        String reason = plaintextRejection.getCode() + " "
+                + StatusDescription.of(plaintextRejection).orElse("");
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            if (!reason.equals(lastPlaintextRejection)) {
+                lastPlaintextRejection = reason;
+                log.warn(
+                        "peer.plaintext has no effect for a peer that rejects plaintext, so TLS is used; set it on"
+                                + " both replicas peer={} address={} reason={}",
+                        peer,
+                        addressText,
+                        reason);
+            }
+        }
+        try {
+            context.timer().execute(() -> connect(/* plaintext= */ false));
+        } catch (RejectedExecutionException e) {
+            log.debug("not redialing, the transport is closed peer={} kind={}", peer, kind);
+        }
+    }
+
+    boolean isOpenWithoutTls() {
+        return currentAttempt()
+                .filter(attempt -> attempt.plaintext && attempt.isOpen())
+                .isPresent();
     }
 
     /** Sends the message, or drops it if the stream is not open. */
@@ -276,6 +333,7 @@ final class OutboundPeerStream {
     private final class ConnectionAttempt extends ClientCall.Listener<RaftFrame> {
 
         private final ManagedChannel channel;
+        private final boolean plaintext;
         private final ArrayDeque<OutboundRaftFrame> queue = new ArrayDeque<>();
         private Optional<ClientCall<OutboundRaftFrame, RaftFrame>> call = Optional.empty();
         private long queueBytes;
@@ -285,7 +343,8 @@ final class OutboundPeerStream {
         private boolean ended;
         private long session;
 
-        ConnectionAttempt(ManagedChannel channel) {
+        ConnectionAttempt(ManagedChannel channel, boolean plaintext) {
+            this.plaintext = plaintext;
             this.channel = channel;
         }
 
@@ -380,8 +439,15 @@ final class OutboundPeerStream {
             synchronized (OutboundPeerStream.this) {
                 backoffMillis = 0;
                 lastFailureReason = "";
+                lastPlaintextRejection = "";
             }
-            log.info("stream to peer is open peer={} address={} kind={} session={}", peer, addressText, kind, session);
+            log.info(
+                    "stream to peer is open peer={} address={} kind={} session={} tls={}",
+                    peer,
+                    addressText,
+                    kind,
+                    session,
+                    !plaintext);
             listener.onOpened(session, frame.getOpen().getIncarnation());
         }
 

@@ -39,9 +39,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -67,6 +69,7 @@ class GrpcPeerTransportTest {
     private final RecordingListener firstListener = new RecordingListener(firstMember);
     private final RecordingListener secondListener = new RecordingListener(secondMember);
     private final AtomicLong addedNanos = new AtomicLong();
+    private final Set<ReplicaId> allowingPlaintext = new HashSet<>();
     private volatile boolean slowClockSamples;
 
     @AfterEach
@@ -101,7 +104,8 @@ class GrpcPeerTransportTest {
                 new SecureRandom(),
                 () -> System.nanoTime() + (slowClockSamples ? addedNanos.addAndGet(2_000_000_000L) : 0),
                 new MajorityWallClock(() -> Instant.now().plus(ahead), System::nanoTime),
-                otherServices);
+                otherServices,
+                allowingPlaintext.contains(self.id()));
         transport.start(listener);
         startedTransports.add(transport);
         return transport;
@@ -196,6 +200,47 @@ class GrpcPeerTransportTest {
                 .allMatch(from -> from.replica().equals(REPLICA_ONE));
         assertThat(sampleMessages().stream().map(RaftMessage::getClass).distinct())
                 .hasSize(RaftMessage.class.getPermittedSubclasses().length);
+    }
+
+    @Test
+    void appendsUsePlaintextOnlyWhileBothReplicasAllowIt() {
+        allowingPlaintext.add(REPLICA_ONE);
+        GrpcPeerTransport first = start(firstMember, SECRET, firstListener);
+        first.joinGroup(group);
+
+        for (boolean secondAllows : List.of(false, true, false)) {
+            allowingPlaintext.remove(REPLICA_TWO);
+            if (secondAllows) {
+                allowingPlaintext.add(REPLICA_TWO);
+            }
+            RecordingListener listener = new RecordingListener(secondMember);
+            GrpcPeerTransport second = start(secondMember, SECRET, listener);
+            second.joinGroup(group);
+
+            awaitOpen(listener);
+            await().until(() -> {
+                sampleMessages().forEach(message -> first.send(REPLICA_TWO, message));
+                return listener.messages().containsAll(sampleMessages());
+            });
+
+            assertThat(List.of(first.plaintextPeerCount(), second.plaintextPeerCount()))
+                    .containsOnly(secondAllows ? 1L : 0L);
+            assertThat(first.peerRejectionReason()).isEmpty();
+            second.close();
+        }
+    }
+
+    @Test
+    void replicaWithAnotherSecretGetsNoPlaintextStream() {
+        allowingPlaintext.addAll(List.of(REPLICA_ONE, REPLICA_TWO));
+        GrpcPeerTransport transport = start(firstMember, secret("a wrong secret, long enough"), firstListener);
+        start(secondMember, SECRET, secondListener).joinGroup(group);
+        transport.joinGroup(group);
+
+        await().until(() -> transport.peerRejectionReason().isPresent());
+
+        assertThat(firstListener.sessions).isEmpty();
+        assertThat(secondListener.sessions).isEmpty();
     }
 
     @Test

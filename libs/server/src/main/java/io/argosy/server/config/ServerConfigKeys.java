@@ -68,8 +68,8 @@ public final class ServerConfigKeys {
             "peer.tls",
             ConfigValueType.oneOf(TlsUse.class),
             TlsUse.REQUIRED,
-            "Servers always use TLS with each other. If peer.tlsCa is set, 'preferred' also accepts"
-                    + " self-generated certificates, for use during a migration");
+            "Certificates between servers: if peer.tlsCa is set, 'preferred' also accepts"
+                    + " self-generated ones, for use during a migration");
 
     private ServerConfigKeys() {}
 

@@ -95,6 +95,8 @@ public final class MetricCatalog {
                     "argosy_raft_follower_catchup_priority",
                     "What the leader slows so that the follower catches up: 0 nothing, 1 backlog reads, 2 also sends (leader only)",
                     "peer"),
+            gauge("argosy_raft_plaintext_allowed", "1 if peer.plaintext is set"),
+            gauge("argosy_raft_plaintext_peers", "Replicas to which this replica is connected without TLS"),
             gauge("argosy_raft_peer_reachable", "1 if the follower responds (leader only)", "peer"),
             gauge(
                     "argosy_clock_ahead_seconds",

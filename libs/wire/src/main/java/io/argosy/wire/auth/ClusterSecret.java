@@ -203,12 +203,13 @@ public final class ClusterSecret {
 
     /**
      * Computes the proofs that this side of a connection knows the cluster secret, one for each accepted secret. A
-     * proof is the HMAC-SHA256 of the role (client or server), both nonces and the caller's name. The role keeps an
+     * proof is the HMAC-SHA256 of the scope, the role (client or server), both nonces and the caller's name. The role keeps an
      * attacker from sending the server's own proof back as a client proof.
      */
     List<ByteString> computeHandshakeProofs(
-            ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
+            ProofScope scope, ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
         return computeMacs(
+                scope.prefix().getBytes(StandardCharsets.UTF_8),
                 role.label.getBytes(StandardCharsets.US_ASCII),
                 clientNonce.toByteArray(),
                 serverNonce.toByteArray(),

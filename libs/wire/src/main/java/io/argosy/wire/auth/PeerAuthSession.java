@@ -8,6 +8,8 @@ import java.util.function.Predicate;
 /** The authentication state of one inbound connection. Synchronized, because its calls can overlap. */
 final class PeerAuthSession {
 
+    final ProofScope scope;
+
     /** The action that closes this session's connection. */
     private final Runnable closeAction;
 
@@ -21,7 +23,7 @@ final class PeerAuthSession {
     private volatile Optional<Proof> proof = Optional.empty();
 
     /** The values over which the caller must compute an HMAC with the cluster secret to finish authentication. */
-    record Challenge(ByteString clientNonce, ByteString serverNonce, String principal) {}
+    record Challenge(ProofScope scope, ByteString clientNonce, ByteString serverNonce, String principal) {}
 
     /**
      * The caller's response to the authentication challenge, kept so that it can be verified again when the cluster
@@ -31,7 +33,8 @@ final class PeerAuthSession {
      */
     record Proof(Challenge challenge, List<ByteString> proofs) {}
 
-    PeerAuthSession(Runnable closeAction, Runnable onAuthenticated) {
+    PeerAuthSession(ProofScope scope, Runnable closeAction, Runnable onAuthenticated) {
+        this.scope = scope;
         this.closeAction = closeAction;
         this.onAuthenticated = onAuthenticated;
     }

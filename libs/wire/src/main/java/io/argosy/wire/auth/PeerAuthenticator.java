@@ -1,6 +1,7 @@
 package io.argosy.wire.auth;
 
 import static io.grpc.Grpc.TRANSPORT_ATTR_REMOTE_ADDR;
+import static io.grpc.Grpc.TRANSPORT_ATTR_SSL_SESSION;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AuthBeginRequest;
@@ -96,9 +97,14 @@ public final class PeerAuthenticator {
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
     public void enableTlsAndAuthentication(NettyServerBuilder listener) {
-        tls.enableTls(listener, rejections::onRejected);
-        listener.addTransportFilter(new SessionFilter())
-                .intercept(new AuthInterceptor())
+        enableTlsAndAuthentication(listener, Optional.empty());
+    }
+
+    /** Like {@link #enableTlsAndAuthentication(NettyServerBuilder)}, and optionally admits callers without TLS too. */
+    public void enableTlsAndAuthentication(NettyServerBuilder listener, Optional<PlaintextAccess> plaintext) {
+        tls.enableTls(listener, plaintext.isPresent(), rejections::onRejected);
+        listener.addTransportFilter(new SessionFilter(plaintext))
+                .intercept(new AuthInterceptor(plaintext))
                 .addService(new AuthService());
     }
 
@@ -124,7 +130,8 @@ public final class PeerAuthenticator {
     private boolean isProofValid(Proof given) {
         Challenge begun = given.challenge();
         return secret
-                .computeHandshakeProofs(ProofRole.CLIENT, begun.clientNonce(), begun.serverNonce(), begun.principal())
+                .computeHandshakeProofs(
+                        begun.scope(), ProofRole.CLIENT, begun.clientNonce(), begun.serverNonce(), begun.principal())
                 .stream()
                 .anyMatch(expected ->
                         given.proofs().stream().anyMatch(proof -> ClusterSecret.constantTimeEquals(expected, proof)));
@@ -135,10 +142,20 @@ public final class PeerAuthenticator {
      * gRPC's transport attributes cannot be changed later.
      */
     private final class SessionFilter extends ServerTransportFilter {
+
+        private final Optional<PlaintextAccess> plaintext;
+
+        SessionFilter(Optional<PlaintextAccess> plaintext) {
+            this.plaintext = plaintext;
+        }
+
         @Override
         public Attributes transportReady(Attributes attributes) {
+            ProofScope scope = attributes.get(TRANSPORT_ATTR_SSL_SESSION) == null
+                    ? ProofScope.plaintextTo(plaintext.orElseThrow().serverName())
+                    : ProofScope.TLS;
             var session = new PeerAuthSession(
-                    PeerTls.connectionCloserOf(attributes), () -> PeerTls.markAuthenticated(attributes));
+                    scope, PeerTls.connectionCloserOf(attributes), () -> PeerTls.markAuthenticated(attributes));
             sessions.add(session);
             return attributes.toBuilder().set(SESSION, session).build();
         }
@@ -162,7 +179,7 @@ public final class PeerAuthenticator {
         }
     }
 
-    private final class AuthInterceptor implements ServerInterceptor {
+    private record AuthInterceptor(Optional<PlaintextAccess> plaintext) implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -185,6 +202,12 @@ public final class PeerAuthenticator {
                         new Metadata());
                 return new ServerCall.Listener<>() {};
             }
+            String method = call.getMethodDescriptor().getFullMethodName();
+            if (!session.scope.equals(ProofScope.TLS)
+                    && !method.equals(plaintext.orElseThrow().fullMethodName())) {
+                call.close(Status.PERMISSION_DENIED.withDescription(method + " requires TLS"), new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
             return Contexts.interceptCall(context.withValue(PRINCIPAL, principal.get()), call, headers, next);
         }
     }
@@ -201,11 +224,11 @@ public final class PeerAuthenticator {
                 return;
             }
             ByteString serverNonce = generateNonce(random);
-            CALL_SESSION
-                    .get()
-                    .setChallenge(new Challenge(request.getClientNonce(), serverNonce, request.getPrincipal()));
+            PeerAuthSession session = CALL_SESSION.get();
+            session.setChallenge(
+                    new Challenge(session.scope, request.getClientNonce(), serverNonce, request.getPrincipal()));
             List<ByteString> proofs = secret.computeHandshakeProofs(
-                    ProofRole.SERVER, request.getClientNonce(), serverNonce, request.getPrincipal());
+                    session.scope, ProofRole.SERVER, request.getClientNonce(), serverNonce, request.getPrincipal());
             response.onNext(AuthBeginResponse.newBuilder()
                     .setServerNonce(serverNonce)
                     .setServerProof(proofs.get(0))

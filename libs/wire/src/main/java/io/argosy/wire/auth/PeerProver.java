@@ -22,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
@@ -42,7 +43,9 @@ public final class PeerProver {
     private final Duration timeout;
 
     /** The latest authentication attempt of each channel. Guarded by the map itself. */
-    private final Map<Channel, CompletableFuture<Void>> handshakesByChannel = new WeakHashMap<>();
+    private final Map<Channel, Handshake> handshakesByChannel = new WeakHashMap<>();
+
+    private record Handshake(ProofScope scope, CompletableFuture<Void> done) {}
 
     /** Creates the client side of cluster-secret authentication, with a new self-signed TLS certificate. */
     public PeerProver(ClusterSecret secret, String principal, SecureRandom random, Duration timeout) {
@@ -94,19 +97,19 @@ public final class PeerProver {
      * them when the old secret is removed.
      */
     private void reauthenticate() {
-        List<ManagedChannel> open = new ArrayList<>();
+        Map<Channel, ProofScope> open = new HashMap<>();
         synchronized (handshakesByChannel) {
-            handshakesByChannel.keySet().forEach(channel -> {
+            handshakesByChannel.forEach((channel, handshake) -> {
                 if (channel instanceof ManagedChannel managed
                         && !managed.isShutdown()
                         && managed.getState(false) == ConnectivityState.READY) {
-                    open.add(managed);
+                    open.put(managed, handshake.scope);
                 }
             });
         }
-        open.forEach(channel -> {
+        open.forEach((channel, scope) -> {
             // If the connection breaks meanwhile, its next call authenticates again.
-            var unused = authenticate(channel);
+            var unused = authenticate(channel, scope);
         });
     }
 
@@ -116,19 +119,28 @@ public final class PeerProver {
      * @return a future that fails with status UNAUTHENTICATED if either side finds that the secrets differ
      */
     public CompletableFuture<Void> authenticate(Channel channel) {
+        return authenticate(channel, ProofScope.TLS);
+    }
+
+    /** Like {@link #authenticate(Channel)}, for a channel without TLS. Only the server with this name accepts the proof. */
+    public CompletableFuture<Void> authenticatePlaintext(Channel channel, String serverName) {
+        return authenticate(channel, ProofScope.plaintextTo(serverName));
+    }
+
+    private CompletableFuture<Void> authenticate(Channel channel, ProofScope scope) {
         synchronized (handshakesByChannel) {
             // Run one handshake at a time per channel, because the server keeps only the latest challenge of a
             // connection.
-            CompletableFuture<Void> before =
-                    handshakesByChannel.getOrDefault(channel, CompletableFuture.completedFuture(null));
+            Handshake latest = handshakesByChannel.get(channel);
+            CompletableFuture<Void> before = latest == null ? CompletableFuture.completedFuture(null) : latest.done;
             CompletableFuture<Void> next =
-                    before.handle((done, failure) -> channel).thenCompose(this::startHandshake);
-            handshakesByChannel.put(channel, next);
+                    before.handle((done, failure) -> channel).thenCompose(same -> startHandshake(same, scope));
+            handshakesByChannel.put(channel, new Handshake(scope, next));
             return next;
         }
     }
 
-    private CompletableFuture<Void> startHandshake(Channel channel) {
+    private CompletableFuture<Void> startHandshake(Channel channel, ProofScope scope) {
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         ByteString clientNonce = PeerAuthenticator.generateNonce(random);
         AuthBeginRequest begin = AuthBeginRequest.newBuilder()
@@ -137,14 +149,15 @@ public final class PeerProver {
                 .build();
         UnaryResponseFuture<AuthBeginResponse> begun = new UnaryResponseFuture<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getBeginMethod(), options), begin, begun);
-        return begun.future().thenCompose(response -> finishHandshake(channel, options, clientNonce, response));
+        return begun.future().thenCompose(response -> finishHandshake(channel, scope, options, clientNonce, response));
     }
 
     private CompletableFuture<Void> finishHandshake(
-            Channel channel, CallOptions options, ByteString clientNonce, AuthBeginResponse begun) {
+            Channel channel, ProofScope scope, CallOptions options, ByteString clientNonce, AuthBeginResponse begun) {
         ByteString serverNonce = begun.getServerNonce();
         ClusterSecret now = secret.snapshot();
-        List<ByteString> expected = now.computeHandshakeProofs(ProofRole.SERVER, clientNonce, serverNonce, principal);
+        List<ByteString> expected =
+                now.computeHandshakeProofs(scope, ProofRole.SERVER, clientNonce, serverNonce, principal);
         List<ByteString> given = new ArrayList<>(List.of(begun.getServerProof()));
         given.addAll(begun.getMoreServerProofsList());
         int common = 0;
@@ -156,8 +169,8 @@ public final class PeerProver {
                     .withDescription("the cluster secrets of the two sides differ")
                     .asRuntimeException());
         }
-        List<ByteString> proofs =
-                new ArrayList<>(now.computeHandshakeProofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
+        List<ByteString> proofs = new ArrayList<>(
+                now.computeHandshakeProofs(scope, ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
                 // Older servers check only this one proof (HMAC). So use the proof for the cluster secret that both
                 // sides are known to have.

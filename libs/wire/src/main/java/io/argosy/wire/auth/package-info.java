@@ -2,7 +2,8 @@
  * Mutual authentication with the cluster secret, once per TCP connection and over TLS ({@code argosy/v1/auth.proto}).
  * Each side sends a proof, which is an HMAC of both sides' nonces keyed with the secret.
  * {@link io.argosy.wire.auth.PeerAuthenticator} is the server side and {@link io.argosy.wire.auth.PeerProver} the
- * client side. The package has no threads of its own.
+ * client side. The package has no threads of its own. A listener can allow one method without TLS
+ * ({@link io.argosy.wire.auth.PlaintextAccess}).
  *
  * <p>A connection has these states:
  * <ul>

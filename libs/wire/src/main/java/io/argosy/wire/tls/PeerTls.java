@@ -215,8 +215,14 @@ public final class PeerTls {
      * @param rejections called on network threads with the address of each rejected caller and the reason
      */
     public void enableTls(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
-        listener.protocolNegotiator(
-                        new PeerTlsNegotiator(() -> contexts.serverContext, this::isClusterServer, rejections))
+        enableTls(listener, /* acceptsPlaintext= */ false, rejections);
+    }
+
+    /** Like {@link #enableTls(NettyServerBuilder, BiConsumer)}, and optionally accepts connections without TLS too. */
+    public void enableTls(
+            NettyServerBuilder listener, boolean acceptsPlaintext, BiConsumer<SocketAddress, String> rejections) {
+        listener.protocolNegotiator(new PeerTlsNegotiator(
+                        () -> contexts.serverContext, acceptsPlaintext, this::isClusterServer, rejections))
                 .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.wire.tls;
 
+import static io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators.serverPlaintext;
 import static io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators.serverTls;
 
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
@@ -24,7 +25,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol negotiator of the port for other servers and tools. It requires TLS, and applies the limits of
+ * The protocol negotiator of the port for other servers and tools. It normally requires TLS, and applies the limits of
  * {@link PreAuthConnectionLimiter} until the caller has proved that it knows the cluster secret. The proof is either a
  * certificate derived from that secret, or a challenge-response exchange after the handshake. A CA-issued certificate
  * alone is not enough, because the CA may also sign for other parties.
@@ -33,7 +34,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
     private static final String TLS_REQUIRED_TEXT =
             "this port takes TLS only: it is for the servers of a cluster and for"
-                    + " 'argosy', and not for clients. A server or CLI that connects without TLS must be upgraded";
+                    + " 'argosy', and not for clients. A server or CLI that connects without TLS must be upgraded,"
+                    + " unless it is a replica with peer.plaintext, which must be set on both sides";
 
     private static final int REASON_CHARS_MAX = 300;
 
@@ -42,6 +44,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
             Attributes.Key.create("argosy-large-frames");
 
     private final Supplier<SslContext> context;
+    private final boolean acceptsPlaintext;
     private final Predicate<SSLSession> usesClusterSecretCertificate;
     private final BiConsumer<SocketAddress, String> rejectionListener;
     private final PreAuthConnectionLimiter preAuthLimiter = new PreAuthConnectionLimiter();
@@ -52,9 +55,11 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
      */
     PeerTlsNegotiator(
             Supplier<SslContext> context,
+            boolean acceptsPlaintext,
             Predicate<SSLSession> usesClusterSecretCertificate,
             BiConsumer<SocketAddress, String> rejectionListener) {
         this.context = context;
+        this.acceptsPlaintext = acceptsPlaintext;
         this.usesClusterSecretCertificate = usesClusterSecretCertificate;
         this.rejectionListener = rejectionListener;
     }
@@ -137,8 +142,14 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         @Override
         protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
             SslContext now = context.get();
+            if (!encrypted && acceptsPlaintext) {
+                installNextHandler(channel, serverPlaintext().newHandler(grpcHandler));
+                return;
+            }
             if (!encrypted) {
-                rejectionListener.accept(channel.channel().remoteAddress(), "it does not use TLS");
+                rejectionListener.accept(
+                        channel.channel().remoteAddress(),
+                        "it does not use TLS; if it is a replica, only it has peer.plaintext");
                 reject(channel, false, now, TLS_REQUIRED_TEXT);
                 return;
             }

@@ -121,6 +121,17 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void plaintextReplicationAndDifferingSettingsAreReported() {
+        var allowed =
+                GaugeValue.newBuilder().setName("argosy_raft_plaintext_allowed").setValue(1);
+        ObservedReplica first = observedReplica(leader().addGauges(allowed));
+        ObservedReplica second = observedReplica(follower(2).addGauges(allowed));
+
+        assertThatSingleLine(notes(first, second)).contains("broker group g1 replicates its messages without TLS");
+        assertThatSingleLine(notes(first, second, FOLLOWER_3)).contains("is set on g1/1, g1/2 but not on g1/3");
+    }
+
+    @Test
     void plaintextClientsAreReportedOnceAccessControlIsOn() {
         EncryptionInfo open = ENCRYPTED.toBuilder().setClientsRequired(false).build();
 

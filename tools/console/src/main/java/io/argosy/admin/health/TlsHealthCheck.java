@@ -16,6 +16,7 @@ final class TlsHealthCheck {
 
     private final Map<String, EncryptionInfo> encryptionByServer = new TreeMap<>();
     private final boolean hasAccessControl;
+    private final List<String> replicationNotes;
 
     TlsHealthCheck(List<ObservedReplica> observed) {
         for (ObservedReplica replica : observed) {
@@ -27,13 +28,14 @@ final class TlsHealthCheck {
                                 encryptionByServer.put("name server " + server.getAddress(), server.getEncryption()));
             });
         }
+        replicationNotes = PlaintextReplication.notes(observed);
         hasAccessControl = observed.stream()
                 .flatMap(replica -> replica.status().stream())
                 .anyMatch(DescribeReplicaResponse::getChecksUsers);
     }
 
     List<String> plaintextNotes() {
-        List<String> notes = new ArrayList<>();
+        List<String> notes = new ArrayList<>(replicationNotes);
         String open = ClusterHealth.serverNames(encryptionByServer, server -> !server.getPeersRequired());
         if (!open.isEmpty()) {
             notes.add(open + " still accepts connections from servers that use self-signed certificates or plaintext."

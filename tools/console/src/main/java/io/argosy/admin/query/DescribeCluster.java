@@ -17,6 +17,7 @@ import io.argosy.admin.health.ClusterSecretCheck;
 import io.argosy.admin.health.HealthIssue;
 import io.argosy.admin.health.Machines;
 import io.argosy.admin.health.ObservedReplica;
+import io.argosy.admin.health.PlaintextReplication;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.Catchup;
@@ -247,6 +248,8 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                             .filter(status -> status.getHistoryBytes() > 0)
                             .map(status -> status.getHistoryBytes() >> 20),
                     ColumnLayout.SPARSE.withHideOrder(5))
+            .json("plaintextAllowed", row -> row.replicaStatusField(PlaintextReplication::isAllowed))
+            .json("plaintextPeers", row -> row.replicaStatusField(PlaintextReplication::peerCount))
             .json("missingHistoryFiles", row -> row.replicaStatusField(DescribeReplicaResponse::getMissingHistoryFiles))
             .json(
                     "retainedBytes",
