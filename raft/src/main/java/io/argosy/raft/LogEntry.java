@@ -29,6 +29,7 @@ import java.util.zip.CRC32C;
 public final class LogEntry {
 
     public static final int HEADER_BYTES = 32;
+    public static final int PAYLOAD_CRC_POSITION = 24;
     public static final int PAYLOAD_BYTES_MAX = 16 << 20;
     private static final byte VERSION = 1;
 
@@ -181,7 +182,7 @@ public final class LogEntry {
             return new DecodeResult.Truncated();
         }
         ByteBuffer payload = source.slice(start + HEADER_BYTES, payloadBytes);
-        int payloadCrc = source.getInt(start + 24);
+        int payloadCrc = source.getInt(start + PAYLOAD_CRC_POSITION);
         if (crcOf(payload) != payloadCrc) {
             return new DecodeResult.BadPayload(index, term, payloadBytes);
         }

@@ -193,6 +193,18 @@ public interface RaftNode extends AutoCloseable {
         default List<LogEntry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
             return readBlocking(indexes[from], 1).subList(0, 1);
         }
+
+        /**
+         * Verifies an entry's payload in its file, so that it can be sent without a copy. Blocks the calling thread. Once
+         * the result is opened, the segment's file is never reused.
+         *
+         * @param scratch a buffer of at least 4 KiB, which is overwritten
+         * @return empty if the caller must read the entry instead: it is not in the page cache, it is not in a real file,
+         *     or it is unreadable, in which case the read reports why
+         */
+        default Optional<VerifiedBytes> verifyPayload(long index, ByteBuffer scratch) {
+            return Optional.empty();
+        }
     }
 
     /** This replica is not the leader, or could not confirm its leadership. */

@@ -5,6 +5,7 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.SegmentSummary;
+import io.argosy.raft.VerifiedBytes;
 import io.argosy.raft.storage.RaftLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -123,6 +124,11 @@ final class CommittedLogReader implements LogReader {
         } catch (IOException e) {
             throw new UncheckedIOException("reading entry " + indexes[from] + " failed", e);
         }
+    }
+
+    @Override
+    public Optional<VerifiedBytes> verifyPayload(long index, ByteBuffer scratch) {
+        return index > committedIndex.getAsLong() ? Optional.empty() : raftLog.verifyPayload(index, scratch);
     }
 
     /** Returns the commit index, and throws if the wanted index is beyond it. */

@@ -132,18 +132,32 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
             return false;
         }
         long part = position / REGION_BYTES;
-        long budget = bytesUntilCacheCheckByRegion.getOrDefault(part, 0L);
-        if (budget == 0) {
-            // Decide whether this 16 MiB region is cached by testing its last byte. Its first bytes may be cached only
-            // because of readahead from the previous region.
-            budget = pageCache.isCached((part + 1) * REGION_BYTES - 1) ? -REGION_BYTES : DIRECT_BYTES_PER_REGION_MAX;
-        }
+        long budget = budgetOf(part);
         if (budget < 0) {
             bytesUntilCacheCheckByRegion.put(part, Math.min(0, budget + bytes));
             return false;
         }
         bytesUntilCacheCheckByRegion.put(part, budget > bytes ? budget - bytes : -REGION_BYTES);
         return true;
+    }
+
+    /** Returns the opposite of {@link #shouldBypassCache}, but counts the read only if it uses the page cache. */
+    synchronized boolean admitsCachedRead(long position, int bytes) throws IOException {
+        if (directChannel.isPresent() && budgetOf(position / REGION_BYTES) > 0) {
+            return false;
+        }
+        return !shouldBypassCache(position, bytes);
+    }
+
+    private long budgetOf(long part) throws IOException {
+        long budget = bytesUntilCacheCheckByRegion.getOrDefault(part, 0L);
+        if (budget == 0) {
+            // Decide whether this 16 MiB region is cached by testing its last byte. Its first bytes may be cached only
+            // because of readahead from the previous region.
+            budget = pageCache.isCached((part + 1) * REGION_BYTES - 1) ? -REGION_BYTES : DIRECT_BYTES_PER_REGION_MAX;
+            bytesUntilCacheCheckByRegion.put(part, budget);
+        }
+        return budget;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.argosy.raft.storage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -76,6 +77,23 @@ public interface Disk {
         /** Like {@link #read}, for data that is unlikely to be read again soon and need not be cached. */
         default int readUncached(ByteBuffer target, long position) throws IOException {
             return read(target, position);
+        }
+
+        /**
+         * Returns whether {@link #readUncached} would read these bytes through the page cache. If so, the caller is
+         * expected to {@link #read} them.
+         */
+        default boolean admitsCachedRead(long position, int bytes) throws IOException {
+            return true;
+        }
+
+        /**
+         * Returns a read-only channel for {@code sendfile}, which stays open until this file is closed. Empty if the bytes
+         * are not in a real file. A socket can refer to the pages that it was given for any time, so after a transfer
+         * these bytes must never be overwritten or truncated. Deleting the file is safe.
+         */
+        default Optional<FileChannel> transferChannel() throws IOException {
+            return Optional.empty();
         }
 
         /**

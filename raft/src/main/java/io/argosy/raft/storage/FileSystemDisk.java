@@ -212,6 +212,7 @@ public final class FileSystemDisk implements Disk {
         private final FileChannel writeChannel;
         private final ReopeningReadChannel readChannel;
         private Optional<DirectIoFileReader> directReader = Optional.empty();
+        private Optional<FileChannel> transferChannel = Optional.empty();
         private boolean closed;
 
         /** The channel for direct writes, opened on first use and kept until the file is closed. */
@@ -267,6 +268,23 @@ public final class FileSystemDisk implements Disk {
                 }
             }
             return read(target, position);
+        }
+
+        @Override
+        public boolean admitsCachedRead(long position, int bytes) throws IOException {
+            return directReader().admitsCachedRead(position, bytes);
+        }
+
+        /** No reader shares this channel. An interrupt would close it, and another file could get its descriptor. */
+        @Override
+        public synchronized Optional<FileChannel> transferChannel() throws IOException {
+            if (closed) {
+                throw new ClosedChannelException();
+            }
+            if (transferChannel.isEmpty()) {
+                transferChannel = Optional.of(FileChannel.open(file, StandardOpenOption.READ));
+            }
+            return transferChannel;
         }
 
         /**
@@ -400,7 +418,9 @@ public final class FileSystemDisk implements Disk {
         @Override
         public synchronized void close() throws IOException {
             closed = true;
-            try (writeChannel) {
+            FileChannel transfers = transferChannel.orElse(null);
+            try (writeChannel;
+                    transfers) {
                 if (directWriteChannel.isPresent()) {
                     directWriteChannel.get().close();
                 }

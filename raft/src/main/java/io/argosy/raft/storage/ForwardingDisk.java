@@ -3,6 +3,7 @@ package io.argosy.raft.storage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +72,8 @@ public abstract class ForwardingDisk implements Disk {
     /**
      * A file that delegates every call to another file. Direct I/O writes are turned into calls of {@link #write}, so
      * that a subclass that overrides that method sees every write. A subclass that wants direct I/O overrides
-     * {@link #writeDirect} to call {@link #forwardDirectWrite}.
+     * {@link #writeDirect} to call {@link #forwardDirectWrite}. Likewise, there is no channel for {@code sendfile}, which
+     * would bypass {@link #read}, unless a subclass returns {@link #forwardTransferChannel}.
      */
     protected abstract static class ForwardingFile implements DiskFile {
 
@@ -94,6 +96,15 @@ public abstract class ForwardingDisk implements Disk {
         @Override
         public int readUncached(ByteBuffer target, long position) throws IOException {
             return file.readUncached(target, position);
+        }
+
+        @Override
+        public boolean admitsCachedRead(long position, int bytes) throws IOException {
+            return file.admitsCachedRead(position, bytes);
+        }
+
+        protected final Optional<FileChannel> forwardTransferChannel() throws IOException {
+            return file.transferChannel();
         }
 
         @Override

@@ -16,6 +16,12 @@ final class LogSegment {
     static final String SUFFIX = ".log";
     static final String INDEX_SUFFIX = ".index";
 
+    /**
+     * The suffix of an empty file that marks a segment as passed to {@code sendfile}. It is a file because sockets outlive
+     * the process. It needs no fsync, because they do not outlive the operating system.
+     */
+    static final String SENT_MARKER_SUFFIX = ".sent";
+
     final Path path;
     private final Disk disk;
     final SegmentHeader header;
@@ -61,6 +67,8 @@ final class LogSegment {
     /** Orders segments by last use, so that {@link OpenSegmentLimiter} can close the least recently used files. */
     volatile long lastAccessSequence = OpenSegmentLimiter.NEVER_USED;
 
+    private volatile boolean sentMarkerCreated;
+
     /** Creates a segment whose file is opened when it is first acquired. */
     LogSegment(Disk disk, Path path, SegmentHeader header, SegmentIndex index) {
         this.disk = disk;
@@ -104,6 +112,33 @@ final class LogSegment {
 
     String indexFileName() {
         return baseFileName(firstIndex()) + INDEX_SUFFIX;
+    }
+
+    /** Prevents that the file is ever reused or shrunk. The caller must hold a reference from {@code acquire}. */
+    void markSent() throws IOException {
+        if (!sentMarkerCreated) {
+            disk.open(sentMarkerPath(), true).close();
+            sentMarkerCreated = true;
+        }
+    }
+
+    /** Returns whether any process has called {@link #markSent}. The result is final once the segment is closed. */
+    boolean wasSent() throws IOException {
+        return disk.exists(sentMarkerPath());
+    }
+
+    private Path sentMarkerPath() {
+        return path.resolveSibling(baseFileName(firstIndex()) + SENT_MARKER_SUFFIX);
+    }
+
+    /** Deletes the markers whose segments no longer exist. */
+    static void deleteStaleSentMarkers(Disk disk, Path directory) throws IOException {
+        for (String name : disk.list(directory)) {
+            if (name.endsWith(SENT_MARKER_SUFFIX)
+                    && !disk.exists(directory.resolve(name.replace(SENT_MARKER_SUFFIX, SUFFIX)))) {
+                disk.delete(directory.resolve(name));
+            }
+        }
     }
 
     /** The caller must hold a reference from {@code acquire}, which keeps the file open. */

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class OpenSegmentLimiter {
 
-    /** The maximum number of open segments, each of which uses two or three file descriptors. */
+    /** The maximum number of open segments, each of which uses two to four file descriptors. */
     static final int FILES_MAX = 64;
 
     static final long NEVER_USED = -1;

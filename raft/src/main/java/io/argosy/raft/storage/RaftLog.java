@@ -3,6 +3,7 @@ package io.argosy.raft.storage;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftStatus.CorruptRange;
 import io.argosy.raft.SegmentSummary;
+import io.argosy.raft.VerifiedBytes;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
@@ -10,6 +11,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The durable log of one replica. One thread appends, truncates, syncs and trims, and any thread may read. An
@@ -99,6 +101,11 @@ public interface RaftLog extends Closeable {
      * @throws IllegalArgumentException if the first entry is beyond the last index
      */
     List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException;
+
+    /** Implements {@link io.argosy.raft.RaftNode.LogReader#verifyPayload}. Thread-safe. */
+    default Optional<VerifiedBytes> verifyPayload(long index, ByteBuffer scratch) {
+        return Optional.empty();
+    }
 
     /** Returns the segments, oldest first. The last one is the active segment. Thread-safe. */
     List<SegmentSummary> segments();

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Reads log entries from one segment file. Verifies each entry's header checksum, payload checksum and log index. */
 final class SegmentReader {
@@ -172,18 +173,49 @@ final class SegmentReader {
     }
 
     /**
+     * Finds an entry's payload and its checksum, from the entry's header.
+     *
+     * @param scratch a buffer of at least a page, which is overwritten
+     * @return empty if the header is corrupt, or if the entry is to be read with direct I/O
+     */
+    Optional<FileRangeVerifier> findCachedPayload(long index, ByteBuffer scratch) throws IOException {
+        long end = segment.endPosition;
+        SegmentIndex.ReadPosition place = segment.index.locate(index);
+        int bytes = (int) Math.min(LogEntry.PAYLOAD_BYTES_MAX, Math.min(end, place.nextPosition()) - place.position());
+        if (!segmentIsActive && !segment.file().admitsCachedRead(place.position(), bytes)) {
+            return Optional.empty();
+        }
+        long at = (place.index() == index ? place : scanHeaders(place, index, end)).position();
+        segment.file().readFully(scratch.clear().limit(RECORD_FRAMING_BYTES_MAX + LogEntry.HEADER_BYTES), at);
+        at += skipRecordFraming(scratch.flip(), at);
+        if (scratch.remaining() < LogEntry.HEADER_BYTES || !headerMatches(scratch, index)) {
+            return Optional.empty();
+        }
+        return Optional.of(new FileRangeVerifier(
+                at + LogEntry.HEADER_BYTES,
+                frameBytes(scratch) - LogEntry.HEADER_BYTES,
+                scratch.getInt(scratch.position() + LogEntry.PAYLOAD_CRC_POSITION)));
+    }
+
+    /**
      * Finds a log entry's exact file position. Starts at the nearby position that the segment's sparse index gives, and
      * skips from one entry header to the next. This is worthwhile only where the indexed positions are far apart. That
      * can be so after a restart, when the index lists only the start of each batch of entries.
      */
     private SegmentIndex.ReadPosition locate(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
+        boolean exact = place.index() == index && place.nextIndex() == index + 1;
+        if (exact || Math.min(end, place.nextPosition()) - place.position() <= INDEX_GAP_BYTES_MAX) {
+            return place;
+        }
+        return scanHeaders(place, index, end);
+    }
+
+    /** Returns the exact position of the entry, or the given one if an entry header before it is corrupt. */
+    private SegmentIndex.ReadPosition scanHeaders(SegmentIndex.ReadPosition place, long index, long end)
+            throws IOException {
         long stop = Math.min(end, place.nextPosition());
         long at = place.position();
         long expected = place.index();
-        boolean exact = expected == index && place.nextIndex() == index + 1;
-        if (exact || stop - at <= INDEX_GAP_BYTES_MAX) {
-            return place;
-        }
         ByteBuffer window = ByteBuffer.allocate(READ_WINDOW_BYTES);
         while (at < stop) {
             window.clear().limit((int) Math.min(READ_WINDOW_BYTES, stop - at));

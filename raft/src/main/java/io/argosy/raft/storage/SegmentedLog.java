@@ -3,15 +3,18 @@ package io.argosy.raft.storage;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.OpenFileRange;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.RaftStatus.CorruptRange;
 import io.argosy.raft.SegmentSummary;
+import io.argosy.raft.VerifiedBytes;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -437,13 +440,14 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Runs one step of background disk maintenance: preallocates space in the active segment, and shrinks a trimmed
-     * segment file that is not needed for reuse. Returns false if there is nothing to do. Only one thread may call
+     * Runs one step of background disk maintenance: preallocates space in the active segment, and shrinks or deletes a
+     * trimmed segment file that is not needed for reuse. Returns false if there is nothing to do. Only one thread may call
      * this.
      */
     boolean preallocateAndShrinkSpares() throws IOException {
         long usableBytes = disk.usableBytes(directory);
-        boolean cut = spares.shrinkSurplusFile(segments.size(), sizeBytes(), usableBytes);
+        boolean cut =
+                spares.deleteDiscardedFile() || spares.shrinkSurplusFile(segments.size(), sizeBytes(), usableBytes);
         return preallocator.preallocateNextChunk(zeroBuffer, usableBytes) || cut;
     }
 
@@ -800,6 +804,7 @@ final class SegmentedLog implements RaftLog {
                 }
                 disk.syncDirectory(directory);
             }
+            LogSegment.deleteStaleSentMarkers(disk, directory);
             logEndCheckpointSaved = false; // Makes the background thread delete unneeded trimmed segment files.
             onSynced.run();
         } catch (IOException e) {
@@ -1111,6 +1116,81 @@ final class SegmentedLog implements RaftLog {
         }
         // The entry is too large for the buffer or the read failed. The single-entry read handles both cases.
         return read(first, 1).subList(0, 1);
+    }
+
+    @Override
+    public Optional<VerifiedBytes> verifyPayload(long index, ByteBuffer scratch) {
+        long before = truncationCount;
+        List<LogSegment> all = segments;
+        LogSegment segment = all.get(findSegment(all, index));
+        try {
+            if (!tryAcquireEntry(segment, index)) {
+                return Optional.empty();
+            }
+            try {
+                return verifyPayload(segment, index, scratch, before);
+            } finally {
+                segment.release();
+            }
+        } catch (IOException e) {
+            log.debug("cannot verify an entry in its file; an ordinary read reports the error index={}", index, e);
+            return Optional.empty();
+        }
+    }
+
+    private Optional<VerifiedBytes> verifyPayload(LogSegment segment, long index, ByteBuffer scratch, long before)
+            throws IOException {
+        if (segment.file().transferChannel().isEmpty()) {
+            return Optional.empty();
+        }
+        FileRangeVerifier payload =
+                readerOf(segment).findCachedPayload(index, scratch).orElse(null);
+        if (payload == null) {
+            return Optional.empty();
+        }
+        return payload.verify(segment.file(), scratch, skippedBytes -> {
+            try {
+                return openPayload(segment, index, payload, skippedBytes, before);
+            } catch (IOException e) {
+                log.debug("cannot open a segment for sendfile; the entry is copied index={}", index, e);
+                return Optional.empty();
+            }
+        });
+    }
+
+    /** @param before the value of the truncation counter when the verification began */
+    private Optional<OpenFileRange> openPayload(
+            LogSegment segment, long index, FileRangeVerifier payload, int skippedBytes, long before)
+            throws IOException {
+        if (!tryAcquireEntry(segment, index)) {
+            return Optional.empty();
+        }
+        OpenFileRange range = null;
+        try {
+            Optional<FileChannel> channel = segment.file().transferChannel();
+            // The channel is opened by name. After a truncation, repair or snapshot, another file can have that name.
+            if (channel.isPresent() && noTruncationSince(before)) {
+                segment.markSent();
+                range = new OpenFileRange(
+                        channel.get(),
+                        payload.position() + skippedBytes,
+                        payload.sizeBytes() - skippedBytes,
+                        segment::release);
+            }
+            return Optional.ofNullable(range);
+        } finally {
+            if (range == null) {
+                segment.release();
+            }
+        }
+    }
+
+    /** Acquires the segment if it holds the entry, and the entry is neither trimmed nor known to be corrupt. */
+    private boolean tryAcquireEntry(LogSegment segment, long index) throws IOException {
+        return index >= Math.max(firstIndex, segment.firstIndex())
+                && index <= Math.min(lastIndex, segment.lastIndex)
+                && !CorruptRanges.covers(corruption.corruptRanges(), index)
+                && acquire(segment);
     }
 
     private SegmentReader readerOf(LogSegment segment) {

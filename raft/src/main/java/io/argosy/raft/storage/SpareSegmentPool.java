@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A pool of trimmed segment files that are reused for new segments. An fsync of previously written blocks is faster,
@@ -15,10 +16,14 @@ import java.util.List;
  *
  * <p>Surplus files are shrunk gradually, because a file system mounted with {@code discard} stalls all writes while it
  * frees blocks (0.4 s for 1 GiB). A background thread does the shrinking, so the methods are synchronized.
+ *
+ * <p>A file that was passed to {@code sendfile} is <em>discarded</em> instead: the background thread deletes it whole. A
+ * socket may still refer to its pages, and would deliver new contents or zeros if it were reused or shrunk (ADR 122).
  */
 final class SpareSegmentPool {
 
     static final String SUFFIX = ".spare";
+    static final String DISCARDED_SUFFIX = ".discarded";
 
     /**
      * The lower bound for the pool's capacity, in files. The capacity is otherwise the number of segments in the log,
@@ -36,6 +41,7 @@ final class SpareSegmentPool {
     private final Path directory;
     private final long segmentBytes;
     private final Deque<SpareFile> files = new ArrayDeque<>();
+    private final Deque<SpareFile> discarded = new ArrayDeque<>();
     private volatile long sizeBytes;
     private volatile long bytesMax = Long.MAX_VALUE;
 
@@ -48,16 +54,26 @@ final class SpareSegmentPool {
         this.segmentBytes = segmentBytes;
         for (String name : disk.list(directory)) {
             if (name.endsWith(SUFFIX)) {
-                try (Disk.DiskFile file = disk.open(directory.resolve(name), false)) {
-                    files.add(new SpareFile(directory.resolve(name), file.sizeBytes()));
-                }
+                files.add(existingFile(disk, directory.resolve(name)));
+            } else if (name.endsWith(DISCARDED_SUFFIX)) {
+                discarded.add(existingFile(disk, directory.resolve(name)));
             }
         }
         recomputeSizeBytes();
     }
 
+    private static SpareFile existingFile(Disk disk, Path path) throws IOException {
+        try (Disk.DiskFile file = disk.open(path, false)) {
+            return new SpareFile(path, file.sizeBytes());
+        }
+    }
+
+    private List<SpareFile> allFiles() {
+        return Stream.concat(files.stream(), discarded.stream()).toList();
+    }
+
     private void recomputeSizeBytes() {
-        sizeBytes = files.stream().mapToLong(SpareFile::sizeBytes).sum();
+        sizeBytes = allFiles().stream().mapToLong(SpareFile::sizeBytes).sum();
     }
 
     /** Sets the total size above which files are surplus. Thread-safe. */
@@ -65,7 +81,7 @@ final class SpareSegmentPool {
         bytesMax = bytes;
     }
 
-    /** Returns the total size of the spare files. Thread-safe. */
+    /** Returns the total size of the spare and the discarded files. Thread-safe. */
     long sizeBytes() {
         return sizeBytes;
     }
@@ -78,15 +94,43 @@ final class SpareSegmentPool {
         List<SpareFile> kept = new ArrayList<>();
         for (LogSegment segment : dropped) {
             if (segment.isClosed()) {
-                Path spare = directory.resolve(LogSegment.baseFileName(segment.firstIndex()) + SUFFIX);
                 disk.delete(directory.resolve(segment.indexFileName()));
-                disk.rename(segment.path, spare);
-                kept.add(new SpareFile(spare, segment.endPosition));
+                if (segment.wasSent()) {
+                    discarded.add(rename(segment, DISCARDED_SUFFIX));
+                } else {
+                    kept.add(rename(segment, SUFFIX));
+                }
             }
         }
         disk.syncDirectory(directory);
         files.addAll(kept);
         recomputeSizeBytes();
+    }
+
+    private SpareFile rename(LogSegment segment, String suffix) throws IOException {
+        Path target = directory.resolve(LogSegment.baseFileName(segment.firstIndex()) + suffix);
+        disk.rename(segment.path, target);
+        return new SpareFile(target, segment.endPosition);
+    }
+
+    /**
+     * Deletes one discarded file, and returns false if there is none. It holds no lock meanwhile, because the log writer
+     * must not wait for the deletion of a large file.
+     */
+    boolean deleteDiscardedFile() throws IOException {
+        SpareFile oldest;
+        synchronized (this) {
+            oldest = discarded.peek();
+        }
+        if (oldest == null) {
+            return false;
+        }
+        disk.delete(oldest.path);
+        synchronized (this) {
+            discarded.remove(oldest);
+            recomputeSizeBytes();
+        }
+        return true;
     }
 
     /**
@@ -142,16 +186,18 @@ final class SpareSegmentPool {
         return true;
     }
 
-    /** Deletes all spare files. Returns false if there were none. */
+    /** Deletes all spare and discarded files. Returns false if there were none. */
     synchronized boolean deleteAll() throws IOException {
-        if (files.isEmpty()) {
+        List<SpareFile> all = allFiles();
+        if (all.isEmpty()) {
             return false;
         }
-        for (SpareFile spare : files) {
+        for (SpareFile spare : all) {
             disk.delete(spare.path);
         }
         disk.syncDirectory(directory); // The space may be freed only once the deletion is durable.
         files.clear();
+        discarded.clear();
         recomputeSizeBytes();
         return true;
     }

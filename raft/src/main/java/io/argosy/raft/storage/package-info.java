@@ -14,6 +14,7 @@
  *   <li>A segment is repaired by renaming a complete new file over it.
  *   <li>A segment is never modified in place. A truncation is a separate record. Opening the log cuts off only bytes
  *       beyond its end, which were never durable or are old contents of a reused file.
+ *   <li>The file of a segment that was passed to {@code sendfile} is never reused or shrunk, only deleted.
  *   <li>A direct write covers only whole blocks of new records; the partial blocks at both ends of an append go through
  *       the page cache (R63). Both kinds of writes need the same sync.
  *   <li>Any number of appends may share one sync. Each record stores how many bytes before it were not yet durable, so
@@ -37,6 +38,8 @@
  * 00000000000000000001.log  a segment, named by its first index
  * 00000000000000000001.index  the cached result of scanning a sealed segment
  * 00000000000000000001.spare  a trimmed segment, kept for reuse as a new segment
+ * 00000000000000000001.sent  empty: the segment was passed to sendfile, and its file must not be reused or shrunk
+ * 00000000000000000001.discarded  such a segment after its trim, until the background thread deletes it
  * snapshot/                 a snapshot that is being received; without the manifest it is deleted at the next start
  * snapshot.manifest         marks the snapshot as complete; each startup resumes its installation
  * checkpoint/               a snapshot for peers, written by the state machine; deleted at each start

@@ -83,6 +83,16 @@ class DirectIoFileReaderTest {
     }
 
     @Test
+    void cachedReadIsAdmittedOnlyWhereDirectIoIsNotUsed() throws IOException {
+        long part = 7 * DirectIoFileReader.REGION_BYTES;
+        assertThat(reader.admitsCachedRead(part, 100 * CHUNK_BYTES)).isFalse();
+        inPageCache = true; // The probe itself loads its page.
+
+        assertThat(reader.shouldBypassCache(part, CHUNK_BYTES)).isTrue();
+        assertThat(reader.admitsCachedRead(2 * part, CHUNK_BYTES)).isTrue();
+    }
+
+    @Test
     void secondReaderLoadsDataIntoThePageCache() throws IOException {
         long part = 7 * DirectIoFileReader.REGION_BYTES;
         for (long at = 0; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {

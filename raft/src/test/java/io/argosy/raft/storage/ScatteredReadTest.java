@@ -140,7 +140,7 @@ class ScatteredReadTest {
         for (int append = 0; append < 10; append++) {
             List<LogEntry> batches = new ArrayList<>();
             for (int i = 0; i < 5; i++) {
-                long index = first + 5 * append + i;
+                long index = first + 5L * append + i;
                 batches.add(LogEntry.of(index, 1_000_000, EntryType.COMMAND, ByteBuffer.allocate(batchBytes)));
             }
             store.log().append(batches);
