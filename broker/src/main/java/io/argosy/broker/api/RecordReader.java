@@ -57,6 +57,14 @@ public interface RecordReader {
             return false;
         }
 
+        /**
+         * Returns whether this sink and its read-ahead take batches with a {@link FetchedRecordBatch#restInFile}. They
+         * retain such a file range instead of copying it. All sinks of a session must agree.
+         */
+        default boolean acceptsFiles() {
+            return false;
+        }
+
         /** Returns the size of a response for which the broker has memory now. */
         int bytesMax();
 

@@ -1,8 +1,10 @@
 package io.argosy.broker.log;
 
 import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.VerifiedBytes;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.Disk.DiskFile;
+import io.argosy.raft.storage.FileRangeVerifier;
 import io.argosy.raft.storage.FileSystemDisk;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -11,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,11 +44,13 @@ public final class HistoryDirectory {
     private final AtomicLong changeCount = new AtomicLong();
     private final AtomicLong draftCount = new AtomicLong();
     private final AtomicLong readBytes = new AtomicLong();
+    private final HistoryFileTransfers transfers;
     private volatile Runnable corruptionListener = () -> {};
 
     private HistoryDirectory(Disk disk, Path path) {
         this.disk = disk;
         this.path = path;
+        this.transfers = new HistoryFileTransfers(disk, path, this::hasIntact);
     }
 
     /** Lists the files in a data directory, and deletes the drafts of an earlier process. */
@@ -96,7 +101,7 @@ public final class HistoryDirectory {
         return sizeBytes.get();
     }
 
-    /** Returns the bytes that {@link #read} has read since the process started. Does not block. */
+    /** Returns the bytes that {@link #read} and {@link #verifyPart} have read since the process started. Does not block. */
     public long readBytes() {
         return readBytes.get();
     }
@@ -121,6 +126,22 @@ public final class HistoryDirectory {
         } catch (IOException e) {
             throw markCorrupt(name, e.toString());
         }
+    }
+
+    /**
+     * Verifies a part in its file, so that it can be sent without a copy.
+     *
+     * @param scratch a buffer of at least 4 KiB, which is overwritten
+     * @return empty if the caller must {@link #read} the part instead, which also reveals any corruption
+     */
+    public Optional<VerifiedBytes> verifyPart(
+            HistoryFileName name, long position, int length, int checksum, ByteBuffer scratch) {
+        Optional<VerifiedBytes> verified =
+                transfers.verify(name, new FileRangeVerifier(position, length, checksum), scratch);
+        if (verified.isPresent()) {
+            readBytes.addAndGet(length);
+        }
+        return verified;
     }
 
     private static ByteBuffer readFully(DiskFile file, ByteBuffer target, long position) throws IOException {

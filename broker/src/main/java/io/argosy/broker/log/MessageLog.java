@@ -6,6 +6,7 @@ import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.SegmentSummary;
+import io.argosy.raft.VerifiedBytes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -81,5 +82,14 @@ public final class MessageLog {
      */
     public List<LogEntry> readScattered(long[] indexes, ByteBuffer buffer) {
         return raftLog.get().readBlocking(indexes, 0, indexes.length, buffer);
+    }
+
+    /**
+     * Verifies an entry's payload in its file, so that it can be sent without a copy. The calling thread waits for the disk.
+     *
+     * @return empty if the caller must read the entry instead, which also reports any error
+     */
+    public Optional<VerifiedBytes> verifyPayload(long index, ByteBuffer scratch) {
+        return raftLog.get().verifyPayload(index, scratch);
     }
 }

@@ -5,7 +5,9 @@ import io.argosy.raft.storage.ForwardingDisk;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -35,6 +37,11 @@ final class MeteredDisk extends ForwardingDisk {
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
             forwardDirectWrite(blocks, position);
+        }
+
+        @Override
+        public Optional<FileChannel> transferChannel() throws IOException {
+            return forwardTransferChannel();
         }
 
         @Override

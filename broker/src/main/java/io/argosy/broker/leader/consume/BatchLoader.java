@@ -1,11 +1,14 @@
 package io.argosy.broker.leader.consume;
 
+import static java.util.Objects.requireNonNull;
+
 import io.argosy.broker.api.BatchReader;
 import io.argosy.broker.leader.core.CommitLatencyMeter;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.MessageRowCursor;
@@ -13,9 +16,11 @@ import io.argosy.broker.state.queue.OutdatedRangeException;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.OpenFileRange;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,6 +38,9 @@ public final class BatchLoader {
     /** Larger than a read, which also covers the unrelated log entries between the requested ones. */
     private static final int BUFFER_BYTES = BatchReader.READ_BYTES_MAX + (128 << 10);
 
+    /** The part of the read buffer through which a file is verified. It fits into a core's cache. */
+    private static final int VERIFICATION_BUFFER_BYTES = 128 << 10;
+
     private static final ThreadLocal<ByteBuffer> READ_BUFFER =
             ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
 
@@ -43,6 +51,7 @@ public final class BatchLoader {
     private final Executor tailWorkers;
     private final Executor diskWorkers;
     private final BacklogReadThrottle throttle;
+    private final ZeroCopyBatchLoader zeroCopy;
     private final AppendWaiters waiters = new AppendWaiters();
     private final LogIndexLruCache<LogEntry> entryCache = FetchDiskReader.newCache();
     private final Set<Reader> readers = ConcurrentHashMap.newKeySet();
@@ -59,6 +68,7 @@ public final class BatchLoader {
         this.log = log;
         this.limiter = limiter;
         this.timers = timers;
+        zeroCopy = new ZeroCopyBatchLoader(state, log, timers::nanoTime);
         tailWorkers = newPool.apply("tail");
         diskWorkers = newPool.apply("disk");
         LongSupplier diskReaders =
@@ -125,7 +135,7 @@ public final class BatchLoader {
         Read read(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, int bytesMax) {
             readsBacklog =
                     usesDisk && !ranges.isEmpty() && ranges.get(0).timestampMillis() <= limiter.backlogEndMillis();
-            return new Read(ranges, new MessageRowCursor(state.queues(), topicId, queueId, ranges, bytesMax), usesDisk);
+            return new Read(topicId, queueId, ranges, bytesMax, usesDisk);
         }
 
         /** Waits for the message at the offset, as {@link BatchReader.Cursor#awaitAppend} describes. */
@@ -147,15 +157,20 @@ public final class BatchLoader {
 
     /** One read of consecutive ranges of a queue. */
     final class Read {
+        private final int topicId;
+        private final int queueId;
         private final List<ConsecutiveMessageRange> ranges;
         private final MessageRowCursor copies;
         private final FetchDiskReader disk;
         private final boolean mayUseDisk;
-        private boolean neededDisk;
+        private final List<OpenFileRange> openFiles = new ArrayList<>(0);
+        private boolean copiedFromDisk;
 
-        private Read(List<ConsecutiveMessageRange> ranges, MessageRowCursor copies, boolean mayUseDisk) {
+        private Read(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, int bytesMax, boolean mayUseDisk) {
+            this.topicId = topicId;
+            this.queueId = queueId;
             this.ranges = ranges;
-            this.copies = copies;
+            this.copies = new MessageRowCursor(state.queues(), topicId, queueId, ranges, bytesMax);
             this.disk =
                     new FetchDiskReader(ranges, entryCache, indexes -> log.readScattered(indexes, READ_BUFFER.get()));
             this.mayUseDisk = mayUseDisk;
@@ -180,12 +195,34 @@ public final class BatchLoader {
             if (cached.isPresent() || !mayUseDisk) {
                 return cached;
             }
-            neededDisk = true;
+            copiedFromDisk = true;
             try {
                 return readFromDisk(position, view);
             } catch (OutdatedRangeException e) {
                 return Optional.empty();
             }
+        }
+
+        /**
+         * Returns the Kafka batch of the range at the list position without reading it into memory, or empty if it must be
+         * taken from {@link #entryAt}. The caller must end with {@link #releaseFiles}.
+         */
+        Optional<FetchedRecordBatch> batchInFileAt(int position) {
+            // A disk read also loads the following batches, and occupies the read buffer.
+            if (!mayUseDisk || copiedFromDisk) {
+                return Optional.empty();
+            }
+            ByteBuffer scratch = READ_BUFFER.get().clear().slice(0, VERIFICATION_BUFFER_BYTES);
+            Optional<FetchedRecordBatch> batch = zeroCopy.open(topicId, queueId, ranges.get(position), scratch);
+            if (batch.isPresent()) {
+                openFiles.add(requireNonNull(batch.get().restInFile()));
+            }
+            return batch;
+        }
+
+        /** Must be called only once. */
+        void releaseFiles() {
+            openFiles.forEach(OpenFileRange::release);
         }
 
         private Optional<MessageEntry> readFromDisk(int position, Function<LogEntry, MessageEntry> view) {
@@ -208,11 +245,11 @@ public final class BatchLoader {
         }
 
         boolean neededDisk() {
-            return neededDisk;
+            return copiedFromDisk || !openFiles.isEmpty();
         }
 
         void recordSent(long messages) {
-            if (neededDisk) {
+            if (neededDisk()) {
                 throttle.recordSent(messages);
             }
         }

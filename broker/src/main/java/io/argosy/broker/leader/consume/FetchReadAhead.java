@@ -100,8 +100,9 @@ final class FetchReadAhead {
      *
      * @param expected the queues of the next fetch, in the order in which it will read them
      * @param bytesMax the size of its response
+     * @param acceptsFiles whether large batches may stay in their files
      */
-    void start(List<Selection> expected, int bytesMax, ReadAheadSink sink) {
+    void start(List<Selection> expected, int bytesMax, ReadAheadSink sink, boolean acceptsFiles) {
         Set<Position> wanted = new HashSet<>();
         expected.forEach(selection -> wanted.add(Position.of(selection)));
         release(position -> !wanted.contains(position));
@@ -116,7 +117,7 @@ final class FetchReadAhead {
                 return;
             }
             int heldBytes = loaded.values().stream().mapToInt(Loaded::sizeBytes).sum();
-            pass = new Pass(started, expected.iterator(), bytesMax - heldBytes, sink);
+            pass = new Pass(started, expected.iterator(), bytesMax - heldBytes, sink, acceptsFiles);
         }
         reader.execute(pass);
     }
@@ -178,14 +179,21 @@ final class FetchReadAhead {
         private final long startGeneration;
         private final Iterator<Selection> remaining;
         private final ReadAheadSink sink;
+        private final boolean acceptsFiles;
         private int remainingBytes;
         private int readCount;
 
-        Pass(long startGeneration, Iterator<Selection> remaining, int bytesMax, ReadAheadSink sink) {
+        Pass(
+                long startGeneration,
+                Iterator<Selection> remaining,
+                int bytesMax,
+                ReadAheadSink sink,
+                boolean acceptsFiles) {
             this.startGeneration = startGeneration;
             this.remaining = remaining;
             this.remainingBytes = bytesMax;
             this.sink = sink;
+            this.acceptsFiles = acceptsFiles;
         }
 
         @Override
@@ -218,7 +226,16 @@ final class FetchReadAhead {
                 return true;
             }
             BatchLoader.Read read = reader.read(next.topicId(), next.queueId(), ranges, next.bytesMax());
-            QueueBatches batches = next.load(ranges, read).orElse(null);
+            try {
+                return load(next, ranges, read);
+            } finally {
+                read.releaseFiles();
+            }
+        }
+
+        /** Returns whether the batches were loaded and kept. */
+        private boolean load(Selection next, List<ConsecutiveMessageRange> ranges, BatchLoader.Read read) {
+            QueueBatches batches = next.load(ranges, read, acceptsFiles).orElse(null);
             CopiedBatches copy = batches == null || batches.sizeBytes() == 0
                     ? null
                     : sink.copy(batches.batches(), batches.sizeBytes()).orElse(null);

@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The record batches of one queue in a fetch response. They are valid until the thread starts another read.
+ * The record batches of one queue in a fetch response. They are valid until the thread starts another read, or
+ * releases the files of this one.
  *
  * @param endOffset the offset after the last batch
  */
@@ -52,21 +53,28 @@ record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOff
                     : ranges;
         }
 
-        /** Loads the located ranges. Returns empty if that needs a disk thread, and fails as the log does. */
-        Optional<QueueBatches> load(List<ConsecutiveMessageRange> ranges, BatchLoader.Read read) {
+        /**
+         * Loads the located ranges. Returns empty if that needs a disk thread, and fails as the log does.
+         *
+         * @param acceptsFiles whether large batches may stay in their files
+         */
+        Optional<QueueBatches> load(List<ConsecutiveMessageRange> ranges, BatchLoader.Read read, boolean acceptsFiles) {
             List<FetchedRecordBatch> batches = new ArrayList<>();
             int size = 0;
             long end = offset;
             // The client would skip the rest of a partly converted range.
             for (int i = 0; i < ranges.size() && (i == 0 || ranges.get(i - 1).endOffset() == end); i++) {
-                Optional<MessageEntry> entry = read.entryAt(i);
-                if (entry.isEmpty()) {
-                    if (i == 0) {
+                FetchedRecordBatch batch = acceptsFiles ? read.batchInFileAt(i).orElse(null) : null;
+                if (batch == null) {
+                    Optional<MessageEntry> entry = read.entryAt(i);
+                    if (entry.isEmpty() && i == 0) {
                         return Optional.empty();
                     }
-                    break;
+                    if (entry.isEmpty()) {
+                        break;
+                    }
+                    batch = entry.get().toRecordBatch(ranges.get(i), Math.max(0, bytesMax - size));
                 }
-                FetchedRecordBatch batch = entry.get().toRecordBatch(ranges.get(i), Math.max(0, bytesMax - size));
                 if ((size > 0 || !beginsResponse) && batch.sizeBytes() > bytesMax - size) {
                     break;
                 }

@@ -394,13 +394,20 @@ final class RecordFetch {
     private Next load(QueueState queue, int position, Selection selection) {
         var ranges = selection.locate(index);
         BatchLoader.Read read = session.batches.read(queue.topicId, queue.id(), ranges, selection.bytesMax());
-        QueueBatches found = selection
-                .load(ranges, read)
-                .map(loaded -> queue.skipsCut ? loaded.afterCut(selection) : loaded)
-                .orElse(null);
-        if (found == null) {
-            return Next.REPEAT_ON_DISK_THREAD;
+        try {
+            // After a cut, records are removed from the first batch, which must therefore be in memory.
+            Optional<QueueBatches> loaded = selection.load(ranges, read, sink.acceptsFiles() && !queue.skipsCut);
+            if (loaded.isEmpty()) {
+                return Next.REPEAT_ON_DISK_THREAD;
+            }
+            QueueBatches found = queue.skipsCut ? loaded.get().afterCut(selection) : loaded.get();
+            return add(queue, position, selection, read, found);
+        } finally {
+            read.releaseFiles();
         }
+    }
+
+    private Next add(QueueState queue, int position, Selection selection, BatchLoader.Read read, QueueBatches found) {
         int size = found.sizeBytes();
         neededDisk |= read.neededDisk();
         if (size == 0 && bytes > 0 && selection.bytesMax() < queue.request.bytesMax()) {
@@ -456,7 +463,7 @@ final class RecordFetch {
                         queue.selectNext(request.isolation(), Math.min(bytesMax, queue.request.bytesMax()), false));
             }
         }
-        session.readAhead.start(expected, bytesMax, readAheadSink.get());
+        session.readAhead.start(expected, bytesMax, readAheadSink.get(), sink.acceptsFiles());
     }
 
     private long remainingNanos() {

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.kafka;
 
-import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +61,7 @@ final class Fetch {
             @Wire(since = 5) long logStartOffset,
             @Wire(nullSince = 0) @Nullable List<AbortedTransaction> abortedTransactions,
             @Wire(since = 11) int preferredReadReplica,
-            ByteBuf records,
+            OutgoingBytes records,
             @Wire(since = 12, tag = 1) @Nullable CurrentLeader currentLeader) {}
 
     record AbortedTransaction(long producerId, long firstOffset) {}

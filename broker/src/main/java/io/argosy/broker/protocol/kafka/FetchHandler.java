@@ -15,10 +15,6 @@ import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.ClientBehavior;
-import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
-import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
-import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -30,9 +26,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles one Fetch request. Each batch is copied once, from the log's cache or read buffer into a network buffer. Session
- * ID 0 declines a fetch session, so every request names all its partitions. The list of aborted transactions is always
- * empty, because the reader skips aborted records at both isolation levels (ADR 88).
+ * Handles one Fetch request. Each batch is copied once, from the log's cache or read buffer into a network buffer, unless
+ * it is sent from its file (ADR 122). Both kinds count against the memory for responses. Session ID 0 declines a fetch session,
+ * so every request names all its partitions. The list of aborted transactions is always empty, because the reader skips
+ * aborted records at both isolation levels (ADR 88).
  */
 final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implements RecordReader.Sink {
     private static final int RESPONSE_BYTES_MAX = 8 << 20;
@@ -83,7 +80,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     private volatile boolean onFollower;
 
     /** The records by position in the list of queues that are read. Guarded by this. */
-    private final Map<Integer, ByteBuf> records = new HashMap<>();
+    private final Map<Integer, OutgoingBytes> records = new HashMap<>();
 
     // The totals of the response. Guarded by this.
     private long recordCount;
@@ -148,7 +145,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         }
         var read = new RecordReader.Request(
                 queues, request.minBytes(), request.maxBytes(), waitMax, isolationOf(request.isolationLevel()));
-        call.onCancel(() -> takeRecords().values().forEach(ByteBuf::release));
+        call.onCancel(() -> takeRecords().values().forEach(OutgoingBytes::release));
         call.onDrain(session().fetch(call.context(), read, this, this));
     }
 
@@ -207,15 +204,24 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         if (recordCount >= recordsMax || !call.tryReserveResponse(sizeBytes)) {
             return false;
         }
-        ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
-        records.put(position, buffer);
-        List<FetchedRecordBatch> sent = call.version() <= LAST_VERSION_WITH_HIDDEN_MARKERS
+        List<FetchedRecordBatch> visible = call.version() <= LAST_VERSION_WITH_HIDDEN_MARKERS
                 ? FetchedRecordBatch.hideMarkerRecords(
                         batches, queues.get(position).offset())
                 : batches;
-        recordCount += write(sent, recordsMax - recordCount, buffer);
-        recordBytes += buffer.readableBytes();
+        int batchCount = 0;
+        while (batchCount < visible.size() && recordCount < recordsMax) {
+            recordCount += visible.get(batchCount++).recordCount();
+        }
+        OutgoingBytes encoded = encode(visible.subList(0, batchCount));
+        records.put(position, encoded);
+        recordBytes += encoded.sizeBytes();
         return true;
+    }
+
+    /** TLS needs the bytes in memory. */
+    @Override
+    public boolean acceptsFiles() {
+        return !call.connection().encrypted();
     }
 
     /** Quotas and hidden markers make the bytes of a queue depend on the request. */
@@ -240,15 +246,15 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             if (!budget.tryReserve(sizeBytes)) {
                 return Optional.empty();
             }
-            ByteBuf buffer = null;
             Copy copy = null;
             try {
-                buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
-                copy = new Copy(buffer, write(batches, Long.MAX_VALUE, buffer), budget);
+                long count = batches.stream()
+                        .mapToLong(FetchedRecordBatch::recordCount)
+                        .sum();
+                copy = new Copy(encode(batches), count, budget);
                 return Optional.of(copy);
             } finally {
                 if (copy == null) {
-                    ReferenceCountUtil.release(buffer);
                     budget.release(sizeBytes);
                 }
             }
@@ -258,38 +264,29 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         public boolean add(int position, RecordReader.CopiedBatches batches) {
             Copy copy = (Copy) batches;
             synchronized (FetchHandler.this) {
-                if (!call.tryReserveResponse(copy.buffer.readableBytes())) {
+                if (!call.tryReserveResponse(copy.bytes.sizeBytes())) {
                     return false;
                 }
-                records.put(position, copy.buffer.retain());
+                records.put(position, new OutgoingBytes(copy.bytes.retainedParts()));
                 recordCount += copy.recordCount;
-                recordBytes += copy.buffer.readableBytes();
+                recordBytes += copy.bytes.sizeBytes();
                 return true;
             }
         }
     }
 
-    private record Copy(ByteBuf buffer, long recordCount, ByteBudget budget) implements RecordReader.CopiedBatches {
+    private record Copy(OutgoingBytes bytes, long recordCount, ByteBudget budget)
+            implements RecordReader.CopiedBatches {
 
         @Override
         public void release() {
-            budget.release(buffer.capacity());
-            buffer.release();
+            budget.release(bytes.sizeBytes());
+            bytes.release();
         }
     }
 
-    /** Writes batches until they have reached the number of records, and returns the number that they have. */
-    private long write(List<FetchedRecordBatch> batches, long recordsMax, ByteBuf buffer) {
-        ByteBuffer target = buffer.nioBuffer(0, buffer.capacity());
-        int epoch = batchEpoch();
-        long count = 0;
-        for (int i = 0; i < batches.size() && count < recordsMax; i++) {
-            FetchedRecordBatch batch = batches.get(i);
-            batch.writeTo(target, epoch);
-            buffer.writerIndex(buffer.writerIndex() + batch.sizeBytes());
-            count += batch.recordCount();
-        }
-        return count;
+    private OutgoingBytes encode(List<FetchedRecordBatch> batches) {
+        return FetchedBatchEncoder.encode(batches, batchEpoch(), call.allocator());
     }
 
     /**
@@ -307,9 +304,9 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         return call.charge(TrafficDirection.OUT, recordCount, recordBytes);
     }
 
-    /** Hands over the buffers, which the caller must release. */
-    private synchronized Map<Integer, ByteBuf> takeRecords() {
-        Map<Integer, ByteBuf> taken = new HashMap<>(records);
+    /** Hands over the records, which the caller must release. */
+    private synchronized Map<Integer, OutgoingBytes> takeRecords() {
+        Map<Integer, OutgoingBytes> taken = new HashMap<>(records);
         records.clear();
         return taken;
     }
@@ -323,15 +320,15 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
 
     @Override
     public void complete(List<QueueResult> results) {
-        Map<Integer, ByteBuf> buffers = takeRecords();
+        Map<Integer, OutgoingBytes> buffers = takeRecords();
         try {
             call.respond(response(results, buffers));
         } finally {
-            buffers.values().forEach(ByteBuf::release);
+            buffers.values().forEach(OutgoingBytes::release);
         }
     }
 
-    private Fetch.Response response(List<QueueResult> results, Map<Integer, ByteBuf> buffers) {
+    private Fetch.Response response(List<QueueResult> results, Map<Integer, OutgoingBytes> buffers) {
         Optional<ClusterMetadataApi.Leader> leader = rejections.stream().anyMatch(FetchHandler::namesLeader)
                 ? services.metadata().leader()
                 : Optional.empty();
@@ -370,7 +367,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
                             bounds.minOffset(),
                             aborted,
                             redirects.getOrDefault(position, NONE),
-                            buffers.getOrDefault(position, Unpooled.EMPTY_BUFFER),
+                            buffers.getOrDefault(position, OutgoingBytes.EMPTY),
                             null));
                 } else {
                     partitions.add(new Fetch.ResponsePartition(
@@ -381,7 +378,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
                             NONE,
                             null,
                             NONE,
-                            Unpooled.EMPTY_BUFFER,
+                            OutgoingBytes.EMPTY,
                             namesLeader(error) && !withoutLeaderHint.get(rejection.previousIndex()) ? current : null));
                 }
             }

@@ -10,7 +10,6 @@ import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.KnownClient;
-import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -72,7 +71,7 @@ final class KafkaCall<R> {
     private final List<Runnable> drainActions = new ArrayList<>();
     private final Set<KafkaError> reportedErrors = EnumSet.noneOf(KafkaError.class);
     private boolean draining;
-    private @Nullable ByteBuf responseFrame;
+    private @Nullable OutgoingBytes responseFrame;
     private long responseBytes;
     private long sessionBytes;
 
@@ -271,7 +270,7 @@ final class KafkaCall<R> {
         return error;
     }
 
-    /** Encodes the response before it returns. It retains record buffers, so the caller still releases its reference. */
+    /** Encodes the response before it returns. It retains the records, so the caller still releases its reference. */
     void respond(R response) {
         if (collector == null) {
             respondWith(() -> encode(response));
@@ -281,7 +280,7 @@ final class KafkaCall<R> {
         }
     }
 
-    private ByteBuf encode(R response) {
+    private OutgoingBytes encode(R response) {
         try {
             return ResponseEncoder.encode(api, version, correlationId, response, allocator());
         } catch (InvalidFrameException e) {
@@ -296,15 +295,16 @@ final class KafkaCall<R> {
     }
 
     void respondWithoutHeader(ByteString token) {
-        respondWith(() -> allocator().ioBuffer().writeInt(token.size()).writeBytes(token.toByteArray()));
+        respondWith(() ->
+                OutgoingBytes.of(allocator().ioBuffer().writeInt(token.size()).writeBytes(token.toByteArray())));
     }
 
-    private void respondWith(Supplier<ByteBuf> encoder) {
+    private void respondWith(Supplier<OutgoingBytes> encoder) {
         if (!ending.compareAndSet(false, true) || isCancelled()) {
             return;
         }
         try {
-            ByteBuf frame = encoder.get();
+            OutgoingBytes frame = encoder.get();
             if (!tryEndWith(frame)) {
                 frame.release();
                 close(CloseCause.MEMORY_FULL, "the memory for responses is full");
@@ -330,9 +330,9 @@ final class KafkaCall<R> {
         });
     }
 
-    private boolean tryEndWith(ByteBuf frame) {
+    private boolean tryEndWith(OutgoingBytes frame) {
         synchronized (lock) {
-            long missing = Math.max(0, frame.readableBytes() - responseBytes);
+            long missing = Math.max(0, frame.sizeBytes() - responseBytes);
             if (state != State.RUNNING) {
                 return false;
             } else if (missing <= ByteBudget.SMALL_RESERVATION_BYTES_MAX) {
@@ -437,7 +437,7 @@ final class KafkaCall<R> {
 
     /** Hands over the response of an ended call, if it has one. {@link #releaseResponse} must follow. */
     @Nullable
-    ByteBuf takeResponse() {
+    OutgoingBytes takeResponse() {
         if (collector == null) {
             protocol.reporter.ended(api, startNanos);
         } else if (collectedResponse != null) {

@@ -16,6 +16,7 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
@@ -96,6 +97,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private boolean drainStarted;
     private boolean closed;
     private int unwrittenResponses;
+
+    /** Those with file regions, which Netty does not count when it decides whether the channel is writable. */
+    private int unwrittenFileResponses;
 
     /** When the connection opened, finished a request, or began to write after a pause. */
     private long progressNanos;
@@ -343,6 +347,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
 
     private boolean mayStart(KafkaApi<?, ?> api) {
         return context().channel().isWritable()
+                && unwrittenFileResponses == 0
                 && calls.size() < OPEN_REQUESTS_MAX
                 && (calls.isEmpty() || calls.getLast().mayOverlapWith(api))
                 // Checked last, because another thread sets it just before it lets the next request start.
@@ -418,22 +423,41 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             if (unwrittenResponses == 0) {
                 progressNanos = protocol.timers.nanoTime();
             }
-            ByteBuf frame = call.takeResponse();
+            OutgoingBytes frame = call.takeResponse();
             if (frame == null) {
                 call.releaseResponse();
                 continue;
             }
-            unwrittenResponses++;
-            var unused = context().write(frame).addListener(write -> {
-                unwrittenResponses--;
-                progressNanos = protocol.timers.nanoTime();
-                call.releaseResponse();
-                if (!write.isSuccess()) {
-                    closeNow();
-                } else if (closing) {
-                    wake();
-                }
-            });
+            write(call, frame);
+        }
+    }
+
+    private void write(KafkaCall<?> call, OutgoingBytes frame) {
+        unwrittenResponses++;
+        if (frame.hasFiles()) {
+            unwrittenFileResponses++;
+            setCorked(true);
+        }
+        var unused = frame.writeTo(context()).addListener(write -> {
+            unwrittenResponses--;
+            progressNanos = protocol.timers.nanoTime();
+            call.releaseResponse();
+            if (!write.isSuccess()) {
+                closeNow();
+            } else if (frame.hasFiles()) {
+                unwrittenFileResponses--;
+                setCorked(unwrittenFileResponses > 0);
+                wake();
+            } else if (closing) {
+                wake();
+            }
+        });
+    }
+
+    /** Without {@code TCP_CORK}, the few bytes before each file region would be a packet of their own. */
+    private void setCorked(boolean corked) {
+        if (context().channel() instanceof EpollSocketChannel socket && socket.isActive()) {
+            socket.config().setTcpCork(corked);
         }
     }
 

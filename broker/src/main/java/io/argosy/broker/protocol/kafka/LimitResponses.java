@@ -4,7 +4,6 @@ import io.argosy.broker.protocol.kafka.WireType.Array;
 import io.argosy.broker.protocol.kafka.WireType.Field;
 import io.argosy.broker.protocol.kafka.WireType.Scalar;
 import io.argosy.broker.protocol.kafka.WireType.Struct;
-import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -68,7 +67,7 @@ record LimitResponses(int version, KafkaError error, String message) {
             if (field.type() == Scalar.ERROR) {
                 values[i] = error;
             } else if (field.type() == Scalar.RECORDS) {
-                values[i] = Unpooled.EMPTY_BUFFER;
+                values[i] = OutgoingBytes.EMPTY;
             } else if (field.accessor().getName().equals("errorMessage")) {
                 values[i] = message;
             } else if (!hasError

@@ -7,20 +7,20 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.protocol.kafka.WireType.Field;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.buffer.CompositeByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCounted;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes one response. Record batches are not copied: the frame refers to their buffers. */
+/** Encodes one response. Record batches are not copied: the frame refers to their buffers and files. */
 final class ResponseEncoder {
     /** Limits a response without its records, because a small request can ask for one large value many times. */
     static final int FIELD_BYTES_MAX = 16 << 20;
 
     /** Record batches that belong at a position between the other fields. */
-    private record Insertion(int position, ByteBuf records) {}
+    private record Insertion(int position, OutgoingBytes records) {}
 
     private final ByteBuf out;
     private final int version;
@@ -38,7 +38,7 @@ final class ResponseEncoder {
      *
      * @throws InvalidFrameException if the response or one of its strings is too large
      */
-    static <R> ByteBuf encode(
+    static <R> OutgoingBytes encode(
             KafkaApi<?, R> api, int requestedVersion, int correlationId, R response, ByteBufAllocator allocator) {
         int version = api.supports(requestedVersion) ? requestedVersion : 0;
         ByteBuf out = allocator.ioBuffer();
@@ -50,24 +50,25 @@ final class ResponseEncoder {
                 out.writeByte(0);
             }
             encoder.write(api.response, response);
-            ByteBuf frame = encoder.withRecords();
-            out.setInt(0, frame.readableBytes() - Integer.BYTES);
+            OutgoingBytes frame = encoder.withRecords();
+            out.setInt(0, frame.sizeBytes() - Integer.BYTES);
             return frame;
         } finally {
             out.release();
         }
     }
 
-    private ByteBuf withRecords() {
+    private OutgoingBytes withRecords() {
         if (insertions.isEmpty()) {
-            return out.retain();
+            return OutgoingBytes.of(out.retain());
         }
-        CompositeByteBuf frame = out.alloc().compositeBuffer(Integer.MAX_VALUE);
+        List<ReferenceCounted> parts = new ArrayList<>();
         for (Insertion insertion : insertions) {
-            frame.addComponent(true, out.readRetainedSlice(insertion.position() - out.readerIndex()));
-            frame.addComponent(true, insertion.records().retainedSlice());
+            parts.add(out.readRetainedSlice(insertion.position() - out.readerIndex()));
+            parts.addAll(insertion.records().retainedParts());
         }
-        return frame.addComponent(true, out.retainedSlice());
+        parts.add(out.retainedSlice());
+        return new OutgoingBytes(parts);
     }
 
     private void write(WireType type, Object value) {
@@ -113,9 +114,9 @@ final class ResponseEncoder {
                 out.writeBytes(bytes.asReadOnlyByteBuffer());
             }
             case RECORDS -> {
-                ByteBuf records = (ByteBuf) value;
-                writeLength(type, records.readableBytes());
-                if (records.isReadable()) {
+                OutgoingBytes records = (OutgoingBytes) value;
+                writeLength(type, records.sizeBytes());
+                if (records.sizeBytes() > 0) {
                     insertions.add(new Insertion(out.writerIndex(), records));
                 }
             }

@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.kafka;
 
 import com.google.protobuf.ByteString;
-import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
@@ -27,7 +26,7 @@ sealed interface WireType {
         STRING(String.class),
         BYTES(ByteString.class),
         ERROR(KafkaError.class),
-        RECORDS(ByteBuf.class);
+        RECORDS(OutgoingBytes.class);
 
         private final Class<?> javaType;
 

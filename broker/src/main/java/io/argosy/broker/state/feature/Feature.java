@@ -249,7 +249,9 @@ public enum Feature {
     /** A full storage replaces acknowledged and aborted messages by gaps, and keeps the unread messages between them. */
     FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one"),
     /** A replica passes several sends of a remoting client in one request. An older leader would treat them as a batch. */
-    COMBINED_SENDS(23, "single sends of remoting clients share requests to the leader");
+    COMBINED_SENDS(23, "single sends of remoting clients share requests to the leader"),
+    /** A file marks the segments that were passed to {@code sendfile}. An older replica would reuse them. */
+    ZERO_COPY_FETCHES(23, "large Kafka batches are sent from their files");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -8,6 +8,7 @@ import io.argosy.broker.state.history.HistoryTable.Located;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.VerifiedBytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,13 +87,9 @@ public final class HistoryReader {
                     new MessagePayload(lost.encode(), 0)));
         }
         HistoryPage page = page(located);
-        int first = 0;
-        int position = page.dataPosition();
-        long offset = extent.firstOffset();
-        for (; offset + page.offsetCount(first) <= fromOffset; first++) {
-            offset += page.offsetCount(first);
-            position += page.length(first);
-        }
+        RowStart start = rowContaining(extent, page, fromOffset);
+        int first = start.row;
+        long offset = start.offset;
         int end = first + 1;
         int length = page.length(first);
         long endOffset = offset + page.offsetCount(first);
@@ -100,7 +97,7 @@ public final class HistoryReader {
             length += page.length(end);
             endOffset += page.offsetCount(end);
         }
-        ByteBuffer data = directory.read(located.file().name(), position, length);
+        ByteBuffer data = directory.read(located.file().name(), start.position, length);
         List<MessageRow> rows = new ArrayList<>(end - first);
         for (int row = first, at = 0; row < end; at += page.length(row++)) {
             ByteBuffer bytes = data.slice(at, page.length(row));
@@ -115,6 +112,43 @@ public final class HistoryReader {
             offset += page.offsetCount(row);
         }
         return rows;
+    }
+
+    private record RowStart(int row, int position, long offset) {}
+
+    private static RowStart rowContaining(HistoryExtent extent, HistoryPage page, long wantedOffset) {
+        int row = 0;
+        int position = page.dataPosition();
+        long offset = extent.firstOffset();
+        for (; offset + page.offsetCount(row) <= wantedOffset; row++) {
+            offset += page.offsetCount(row);
+            position += page.length(row);
+        }
+        return new RowStart(row, position, offset);
+    }
+
+    /**
+     * Verifies the row that holds the offset in its file, so that it can be sent without a copy.
+     *
+     * @return empty if the caller must {@link #read} the row instead, or if the row does not begin with the first message of its
+     *     log entry
+     */
+    public Optional<VerifiedBytes> verifyRow(int topicId, int queueId, long offset, ByteBuffer scratch) {
+        return withExtentAt(topicId, queueId, offset, located -> verifyRow(located, offset, scratch))
+                .flatMap(Function.identity());
+    }
+
+    private Optional<VerifiedBytes> verifyRow(Located located, long offset, ByteBuffer scratch) {
+        if (located.file().state() == HistoryFile.State.LOST) {
+            return Optional.empty();
+        }
+        HistoryPage page = page(located);
+        RowStart start = rowContaining(located.extent(), page, offset);
+        if (page.firstOrdinal(start.row) != 0) {
+            return Optional.empty();
+        }
+        return directory.verifyPart(
+                located.file().name(), start.position, page.length(start.row), page.checksum(start.row), scratch);
     }
 
     private HistoryPage page(Located located) {

@@ -2,17 +2,30 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchSlicer;
+import io.argosy.raft.OpenFileRange;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record batch for a Kafka consumer, which receives the {@link #prefix} and then the {@link #rest}.
  *
  * @param endOffset the offset after the last record
  * @param batch the batch without its base offset and leader epoch, from index 0. It can be a view of a log entry
+ * @param restInFile if not null, the bytes that follow the prefix. {@code batch} then has only the header, and the methods that
+ *     need the records must not be called
  */
-public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer batch) {
+public record FetchedRecordBatch(
+        long baseOffset,
+        long endOffset,
+        ByteBuffer batch,
+        @Nullable OpenFileRange restInFile) {
+
+    /** Creates a batch that is in memory. */
+    public FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer batch) {
+        this(baseOffset, endOffset, batch, null);
+    }
 
     /**
      * Rewrites the batches of one queue for a client that would deliver the records of skip markers (ADR 83). Beside
@@ -59,7 +72,7 @@ public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer bat
     }
 
     public int sizeBytes() {
-        return batch.limit();
+        return restInFile == null ? batch.limit() : RecordBatch.FORMAT_POSITION + restInFile.sizeBytes();
     }
 
     /** Returns the base offset, the length and the leader epoch, which the checksum does not cover. */

@@ -120,7 +120,7 @@ class KafkaCodecTest {
                 value instanceof MemoryRecords records
                         ? ByteString.copyFrom(records.buffer())
                         : ByteString.copyFrom((byte[]) value);
-            case RECORDS -> Unpooled.wrappedBuffer(((MemoryRecords) value).buffer());
+            case RECORDS -> OutgoingBytes.of(Unpooled.wrappedBuffer(((MemoryRecords) value).buffer()));
             default -> value;
         };
     }
@@ -253,7 +253,8 @@ class KafkaCodecTest {
     }
 
     private static <R> String encode(KafkaApi<?, R> api, int version, int correlationId, R response) {
-        ByteBuf frame = ResponseEncoder.encode(api, version, correlationId, response, UnpooledByteBufAllocator.DEFAULT);
+        ByteBuf frame = ResponseEncoder.encode(api, version, correlationId, response, UnpooledByteBufAllocator.DEFAULT)
+                .toBuffer(UnpooledByteBufAllocator.DEFAULT);
         assertThat(frame.readInt()).isEqualTo(frame.readableBytes());
         String hex = ByteBufUtil.hexDump(frame);
         assertThat(frame.release()).isTrue();

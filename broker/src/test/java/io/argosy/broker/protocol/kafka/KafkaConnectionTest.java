@@ -450,7 +450,8 @@ class KafkaConnectionTest {
     }
 
     private static Fetch.Response fetched(ByteBuf records) {
-        var partition = new Fetch.ResponsePartition(0, KafkaError.NONE, 0, 0, 0, null, -1, records, null);
+        var partition =
+                new Fetch.ResponsePartition(0, KafkaError.NONE, 0, 0, 0, null, -1, OutgoingBytes.of(records), null);
         return new Fetch.Response(
                 0,
                 KafkaError.NONE,
