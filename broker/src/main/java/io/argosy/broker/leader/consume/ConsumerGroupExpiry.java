@@ -12,8 +12,10 @@ import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -65,6 +67,10 @@ public final class ConsumerGroupExpiry {
     private final Map<String, Long> expiredGroups = new ConcurrentHashMap<>();
 
     private final Map<String, Long> warnedSinceNanos = new HashMap<>();
+
+    /** A consumer group that has expired without lag gets its warning when the first unread message arrives. */
+    private final Set<String> expiredAfterWarning = new HashSet<>();
+
     private volatile Map<String, Double> absenceRatios = Map.of();
     private long lastCheckNanos;
     private long lastDisabledNanos;
@@ -134,6 +140,7 @@ public final class ConsumerGroupExpiry {
                 .toList();
         lastActivity.keySet().retainAll(names);
         expiredGroups.keySet().retainAll(names);
+        expiredAfterWarning.retainAll(expiredGroups.keySet());
         Map<String, Double> ratios = new HashMap<>();
         for (String group : names) {
             long changes = groups.progressChangeCount(group);
@@ -145,8 +152,11 @@ public final class ConsumerGroupExpiry {
                 expiredGroups.remove(group);
             } else if (knowsClients) {
                 double ratio = (double) (now - last.atNanos) / expiry.toNanos();
-                if (ratio > WARNING_RATIO && !isExpired(group) && awaitsOperator(group, ratio, now)) {
+                if (ratio > WARNING_RATIO
+                        && !expiredAfterWarning.contains(group)
+                        && awaitsOperator(group, ratio, now)) {
                     ratios.put(group, ratio);
+                    expiredGroups.remove(group);
                 } else if (ratio >= 1) {
                     expire(group, changes);
                 }
@@ -196,6 +206,9 @@ public final class ConsumerGroupExpiry {
     }
 
     private void expire(String group, long changes) {
+        if (warnedSinceNanos.containsKey(group)) {
+            expiredAfterWarning.add(group);
+        }
         if (expiredGroups.put(group, changes) == null) {
             log.info(
                     "a consumer group is inactive; only topics with --when-full refuse still protect its unread messages"

@@ -139,6 +139,21 @@ final class ConsumerGroupExpiryTest {
     }
 
     @Test
+    void consumerGroupThatExpiredWithoutLagGetsItsWarningWithTheNextMessage() {
+        storeUnreadMessage();
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 1));
+        advanceTime(Duration.ofDays(8));
+        assertThat(expiry.isExpired("g")).isTrue();
+
+        storeUnreadMessage();
+
+        advanceTime(Duration.ofMinutes(30));
+        assertThat(expiry.isExpired("g")).isFalse();
+        advanceTime(Duration.ofMinutes(40));
+        assertThat(expiry.isExpired("g")).isTrue();
+    }
+
+    @Test
     void offsetsAreKeptWhileAnUnreadMessageIsStoredOrCounted() {
         storeUnreadMessage();
         advanceTime(Duration.ofDays(30));
