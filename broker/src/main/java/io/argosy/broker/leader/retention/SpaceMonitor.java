@@ -99,9 +99,12 @@ public final class SpaceMonitor {
      * must store, which is a lower {@code raft.maxBytes} even during its grace period, if that does no harm.
      */
     public SpacePolicy refresh() {
+        return refreshWith(backlogs.measureAll());
+    }
+
+    private SpacePolicy refreshWith(List<TopicBacklog> all) {
         ReplicaCapacities.Measurement measured = capacities.measure();
         StorageLimits limits = updateLimits(measured.capacity().limitBytes());
-        List<TopicBacklog> all = backlogs.measureAll();
         SpacePolicy policy = new SpacePolicy(limits, all);
         long targetBytes = measured.targetLimitBytes();
         long deferredBytes = 0;
@@ -145,7 +148,7 @@ public final class SpaceMonitor {
         }
     }
 
-    /** Returns the lower limit that the last {@link #refresh} has left to the end of its grace period, or 0. Does not block. */
+    /** Returns the lower limit that the last policy has left to the end of its grace period, or 0. Does not block. */
     long deferredLimitBytes() {
         return deferredLimitBytes;
     }
@@ -179,8 +182,13 @@ public final class SpaceMonitor {
         }
         wasLeading = leading;
         lastRefreshNanos = nowNanos;
-        // Followers track the limits too, so that a new leader knows them at once.
-        var unused = limits();
-        latestPolicy = leading && hasSizes() ? Optional.of(recentPolicy()) : Optional.empty();
+        if (leading && hasSizes()) {
+            // Retention may be waiting for the settings of a peer, and a lower limit needs its warning meanwhile.
+            var unused = refreshWith(backlogs.recentBacklogs());
+        } else {
+            // Followers track the limits too, so that a new leader knows them at once.
+            var unused = limits();
+            latestPolicy = Optional.empty();
+        }
     }
 }

@@ -135,6 +135,17 @@ class StorageLimitTest extends HistoryFixture {
     }
 
     @Test
+    void lowerSettingIsReportedWhileRetentionDoesNotRun() {
+        assertLimitAfter(120, LIMIT_BYTES);
+        maxBytes.set(HALF);
+        SpaceMonitor space = leader.spaceMonitor(maxBytes, group -> false);
+
+        space.refreshIfDue(/* leading= */ true, 0);
+
+        assertThat(space.deferredLimitBytes()).isEqualTo(HALF);
+    }
+
+    @Test
     void lowerSettingAtARestartGetsTheHourToo() {
         assertLimitAfter(120, LIMIT_BYTES);
         restart();
