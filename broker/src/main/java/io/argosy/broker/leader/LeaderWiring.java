@@ -238,6 +238,7 @@ public final class LeaderWiring {
                         dependencies.executors.newEventLoop("consume")));
         ConsumerGroupRegistry consumerGroups = service.groups();
         state.consumerGroups().setReadByKafka(consumerGroups::isReadByKafka);
+        state.consumerGroups().setReadByOffset(consumerGroups::isReadByOffset);
         noEffectExplainer = new NoEffectCommandExplainer(consumerGroups, clients, state.consumerGroups());
         kafkaTransactions = new TransactionService(new TransactionService.Dependencies(
                 state, service.kafka(), proposer, leadership, dependencies.timers, clock, dependencies.randomLongs));

@@ -15,6 +15,7 @@ import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.wire.protocol.ClientBehavior;
@@ -128,8 +129,14 @@ public final class ConsumerGroupRegistry {
             Verdict verdict = state.verdictFor(kind);
             if (verdict == Verdict.REJECT || verdict == Verdict.RETRY) {
                 onRejected.accept(topic, rejection(caller, state, group, topic));
-            } else if (kind != ConsumerKind.LEASE && hasUnreadBetweenGaps(group, topic)) {
-                onRejected.accept(topic, gapRejection(caller, kind, group, topic));
+            } else if (kind != ConsumerKind.LEASE) {
+                Optional<StartOffset> gapEnd = topicAccess
+                        .topics()
+                        .topic(topic)
+                        .flatMap(found -> groupTable.findUnreadBetweenGaps(group, found.topicId()));
+                if (gapEnd.isPresent()) {
+                    onRejected.accept(topic, gapRejection(caller, kind, group, topic, gapEnd.get()));
+                }
             }
             takesIdleTopic |= state == ReadState.IDLE;
         }
@@ -146,17 +153,14 @@ public final class ConsumerGroupRegistry {
         return new Readers(group).stateFor(kind, topic).verdictFor(kind);
     }
 
-    private boolean hasUnreadBetweenGaps(String group, String name) {
-        Optional<TopicView> topic = topicAccess.topics().topic(name);
-        return topic.isPresent()
-                && groupTable.hasUnreadBetweenGaps(group, topic.get().topicId());
-    }
-
-    private RuntimeException gapRejection(Caller caller, ConsumerKind kind, String group, String topic) {
-        String reason = "consumer group " + group + " has unacknowledged messages in topic " + topic
-                + " that a consumer by offset would skip, because a full storage has deleted the acknowledged messages"
-                + " behind them: stop this consumer, and let a push or simple consumer finish them, or skip them with"
-                + " 'argosy group seek' to a time or offset after the deleted messages";
+    private RuntimeException gapRejection(
+            Caller caller, ConsumerKind kind, String group, String topic, StartOffset gapEnd) {
+        String reason =
+                "consumer group " + group + " has unacknowledged messages in queue " + gapEnd.queueId() + " of topic "
+                        + topic
+                        + " that a consumer by offset would skip, because a full storage has deleted acknowledged messages"
+                        + " behind them: stop this consumer, and let a push or simple consumer finish them, or skip them with"
+                        + " 'argosy group seek' to offset " + gapEnd.offset();
         if (kind == ConsumerKind.KAFKA) {
             return new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, reason);
         }
@@ -278,6 +282,12 @@ public final class ConsumerGroupRegistry {
     public boolean isReadByKafka(String group, int topicId) {
         return consumeModes.isKafka(group)
                 || kafka.isConsuming(group, topicAccess.topics().nameOf(topicId));
+    }
+
+    /** Returns whether the consumer group {@linkplain #isReadByKafka is read by Kafka consumers}, or remoting members read the topic. */
+    public boolean isReadByOffset(String group, int topicId) {
+        return isReadByKafka(group, topicId)
+                || remoting.isConsuming(group, topicAccess.topics().nameOf(topicId));
     }
 
     public boolean hasNonKafkaConsumers(String group) {

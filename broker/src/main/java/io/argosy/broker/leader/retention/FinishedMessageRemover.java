@@ -68,6 +68,7 @@ final class FinishedMessageRemover {
         if (endOffsets.isEmpty()) {
             return CompletableFuture.completedFuture(false);
         }
+        requireStillFinished(backlog);
         return announce(contiguousOffsets(topic, finished, endOffsets))
                 .thenCompose(done -> writer.run(job, () -> requireStillFinished(backlog)))
                 .thenApply(done -> true);

@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
-import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.SeekGroupRequest;
@@ -105,20 +105,12 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         return queues;
     }
 
-    /** A committed offset outlives a switch to leases, so it must never move a consumer group forward past its unread messages. */
-    private long earliestOffset(TopicView topic, int queueId, Optional<QueueView> progress) {
-        QueueIndex queues = dependencies.state().queues();
-        long oldestStored = queues.minOffset(topic.topicId(), queueId);
-        if (progress.isEmpty() || progress.get().pullOffset().isEmpty()) {
-            return oldestStored;
-        }
-        long contiguousStart = queues.contiguousStart(topic.topicId(), queueId);
-        return progress.get().baseOffset() < contiguousStart ? oldestStored : contiguousStart;
-    }
-
     private SoughtQueue queueResetResult(
             SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
-        long min = earliestOffset(topic, queueId, progress);
+        long min = dependencies
+                .state()
+                .consumerGroups()
+                .earliestResetOffset(new GroupQueueKey(request.getGroup(), topic.topicId(), queueId));
         long max = dependencies.state().queues().stableOffset(topic.topicId(), queueId);
         long from = Math.max(min, progress.map(QueueView::baseOffset).orElse(min));
         long wanted = switch (request.getToCase()) {

@@ -79,6 +79,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private volatile Function<String, List<GroupQueueKey>> stagedQueues = group -> List.of();
     private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
     private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
+    private volatile BiPredicate<String, Integer> readByOffset = (group, topicId) -> false;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
@@ -293,6 +294,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         readByKafka = test;
     }
 
+    /** Sets the test of whether Kafka or remoting consumers of a consumer group read a topic ID. It is called without the lock. */
+    public void setReadByOffset(BiPredicate<String, Integer> test) {
+        readByOffset = test;
+    }
+
     /** Returns where a Kafka consumer resumes, whichever protocol has read the queue. May block on the state store. */
     public synchronized Optional<CommittedOffset> committedOffset(GroupQueueKey queue) {
         return findQueue(queue).flatMap(applied -> applied.committedOffset(store));
@@ -435,24 +441,46 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the consumer group has leased messages of the topic, and has unread ones before a {@linkplain
-     * QueueOffsetRanges#contiguousStart contiguous start} that are not counted as lost. A reader by offset would skip them.
+     * Returns a queue in which the consumer group has leased messages, and has unread ones that are not counted as lost before the
+     * {@linkplain QueueOffsetRanges#contiguousStart contiguous start}, with that offset. A reader by offset would skip them.
      */
-    public boolean hasUnreadBetweenGaps(String name, int topicId) {
+    public Optional<DeleteBefore.StartOffset> findUnreadBetweenGaps(String name, int topicId) {
         if (!offsetRanges.hadAcknowledgedGaps(topicId)) {
-            return false;
+            return Optional.empty();
         }
         synchronized (this) {
             for (AppliedQueue queue : queuesOf(name, topicId).values()) {
-                QueueProgress progress = queue.progress;
-                if (!progress.usesCommittedOffset()
-                        && !progress.isOnlyReset()
-                        && deletionCounts.hasUncountedBeforeContiguousStart(queue.key, progress)) {
-                    return true;
+                if (hasUnreadBetweenGaps(queue)) {
+                    int queueId = queue.key.queueId();
+                    return Optional.of(new DeleteBefore.StartOffset(
+                            topicId, queueId, offsetRanges.contiguousStart(topicId, queueId)));
                 }
             }
-            return false;
+            return Optional.empty();
         }
+    }
+
+    private boolean hasUnreadBetweenGaps(AppliedQueue queue) {
+        return queue.progress.followsLeases()
+                && deletionCounts.hasUncountedBeforeContiguousStart(queue.key, queue.progress);
+    }
+
+    /**
+     * Returns the lowest offset to which the consumer group may be reset. Only consumers that lease messages can read between gaps, and
+     * a reset must never pass an unread message there.
+     */
+    public long earliestResetOffset(GroupQueueKey key) {
+        boolean hasOffsetReaders = readByOffset.test(key.group(), key.topicId());
+        boolean readsBetweenGaps;
+        synchronized (this) {
+            AppliedQueue queue = findQueue(key).orElse(null);
+            readsBetweenGaps = queue != null
+                    && queue.progress.followsLeases()
+                    && (!hasOffsetReaders || hasUnreadBetweenGaps(queue));
+        }
+        return readsBetweenGaps
+                ? offsetRanges.minOffset(key.topicId(), key.queueId())
+                : offsetRanges.contiguousStart(key.topicId(), key.queueId());
     }
 
     /** Returns the sorted IDs of the topics in which the consumer group has progress. */
@@ -1195,9 +1223,25 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Returns a new set with the offsets after the first unread one of a queue that all consumer groups have read.
      *
      * @param slowest the consumer group with the lowest first unread offset, and the queue
-     * @param isIgnored tests whether a consumer group may lose the messages after the last one that it has read
+     * @param isIgnored tests whether a consumer group may lose the messages after the last one that it has read, as a deleted one may
      */
-    public synchronized OffsetSet readByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
+    public OffsetSet readByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
+        OffsetSet read = acknowledgedByAllOutOfOrder(slowest, isIgnored);
+        if (read.size() == 0) {
+            return read;
+        }
+        for (FirstUnreadOffset unread : firstUnreadOffsets(slowest.topicId())) {
+            // A consumer by offset reads again what earlier consumers of its consumer group have acknowledged.
+            if (unread.queueId() == slowest.queueId()
+                    && !isIgnored.test(unread.group())
+                    && readByOffset.test(unread.group(), slowest.topicId())) {
+                read.removeFrom(unread.offset());
+            }
+        }
+        return read;
+    }
+
+    private synchronized OffsetSet acknowledgedByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
         var read = new OffsetSet();
         findQueue(slowest).ifPresent(queue -> read.addAll(queue.progress.readOutOfOrder()));
         for (String name : deletionCounts.consumerGroupsOf(slowest.topicId())) {
@@ -1207,6 +1251,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                         .orElseGet(QueueProgress::new);
                 long end = isIgnored.test(name) ? progress.readEndOffset() : Long.MAX_VALUE;
                 read.retainWithin(progress.firstUnreadOffset(), end, progress.readOutOfOrder());
+            }
+        }
+        for (Group deleted : softDeletedGroups.values()) {
+            AppliedQueue queue = deleted.queuesByTopicId
+                    .getOrDefault(slowest.topicId(), Map.of())
+                    .get(slowest.queueId());
+            if (read.size() > 0 && queue != null) {
+                QueueProgress progress = queue.progress;
+                read.retainWithin(progress.firstUnreadOffset(), progress.readEndOffset(), progress.readOutOfOrder());
             }
         }
         return read;

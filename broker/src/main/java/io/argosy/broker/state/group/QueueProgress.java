@@ -188,6 +188,11 @@ public final class QueueProgress {
         return !hasStartOffset || (leases.isEmpty() && pullOffset > baseOffset());
     }
 
+    /** Returns whether consumers have leased messages, and no committed offset has replaced their position. */
+    boolean followsLeases() {
+        return !usesCommittedOffset() && !onlyReset;
+    }
+
     /** Returns the offset below which every message is acknowledged, skipped, or committed by a pull consumer. */
     long firstUnreadOffset() {
         if (usesCommittedOffset()) {

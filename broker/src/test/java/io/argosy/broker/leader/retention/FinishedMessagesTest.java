@@ -12,6 +12,7 @@ import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -189,6 +190,46 @@ class FinishedMessagesTest extends GatedHistoryFixture {
         assertThat(offsets(jobs)).hasSizeLessThan(400);
         assertThat(lostCount("deleted"))
                 .isGreaterThanOrEqualTo(501 - offsets(jobs).size());
+    }
+
+    @Test
+    void unacknowledgedMessageOfADeletedConsumerGroupStaysBetweenTheGaps() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        sendAcknowledged("workers", jobs, 100);
+        acknowledge("deleted", jobs, 0, 50);
+        acknowledge("deleted", jobs, 51, 50);
+        leader.commit(new DeleteConsumerGroup(now(), "deleted", 1, now() + UndoWindow.UNDELETE_PERIOD.toMillis()));
+
+        sendAcknowledged("workers", jobs, 400);
+
+        assertThat(offsets(jobs)).startsWith(0L, 50L);
+    }
+
+    @Test
+    void consumerGroupThatNowReadsByOffsetGetsNoGaps() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 200);
+        leader.groupTable.setReadByOffset((group, topicId) -> true);
+
+        send(createTopic("clicks", DELETE_OLDEST), 80);
+
+        assertThat(messages(jobs)).hasSize(201);
+        assertThat(Bounds.of(leader.queues, jobs, 0).minOffset()).isZero();
+    }
+
+    @Test
+    void onlyAConsumerGroupThatLeasesMessagesIsResetToBeforeTheGaps() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 500);
+        long start = Bounds.of(leader.queues, jobs, 0).minOffset();
+        change("kafka", jobs, new ProgressChange.PullCommitted(0));
+        acknowledge("switched", jobs, 0, 501);
+        leader.groupTable.setReadByOffset((group, topicId) -> !group.equals("leasing"));
+        acknowledge("leasing", jobs, 0, 501);
+
+        assertThat(List.of("new", "kafka", "switched", "leasing", "workers"))
+                .map(group -> leader.groupTable.earliestResetOffset(new GroupQueueKey(group, jobs, 0)))
+                .containsExactly(start, start, start, 0L, 0L);
     }
 
     @Test
