@@ -289,7 +289,9 @@ public final class DeadLetterMover {
                 return;
             }
             Optional<String> rejection = move.mode.isRedrive()
-                    ? move.guard.problem(topic.get().name())
+                    ? move.guard
+                            .problem(topic.get().name())
+                            .or(() -> gate().redriveRejectionReason(move.queue.topicId(), topic.get()))
                     : gate().deadLetterRejectionReason(
                                     topic.get(), leases.topics().nameOf(move.queue.topicId()));
             if (rejection.isPresent()) {

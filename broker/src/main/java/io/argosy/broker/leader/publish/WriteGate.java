@@ -34,6 +34,11 @@ public interface WriteGate {
         return rejectionReason(deadLetters);
     }
 
+    /** Returns why a dead letter must not be redriven now. A redrive passes the other checks, because it normally frees its own space. */
+    default Optional<String> redriveRejectionReason(int deadLetterTopicId, TopicView destination) {
+        return Optional.empty();
+    }
+
     /** Runs the response to a stored send: at once, or later on another thread if producers must slow down. */
     default void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
         response.run();

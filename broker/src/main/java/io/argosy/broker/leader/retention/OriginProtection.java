@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.history.MessageScanner;
 import io.argosy.broker.leader.retention.TopicBacklog.Charge;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
@@ -81,6 +82,13 @@ final class OriginProtection {
         return isProtected ? charges : List.of();
     }
 
+    /** Returns the unread bytes of a dead-letter or retry topic that came from the origin, as last examined. */
+    long unreadBytesFrom(TopicView origin, TopicBacklog holder) {
+        Map<Integer, Double> fractions =
+                lastFractionsByTopicId.getOrDefault(holder.topic().topicId(), Map.of());
+        return Math.round(fractions.getOrDefault(origin.topicId(), 0.0) * holder.unreadBytes());
+    }
+
     boolean protectsPendingOf(TopicBacklog backlog) {
         return backlog.pendingBytes() > 0
                 && protectedTopicOf(groupOf(backlog.topic().name())).isPresent();
@@ -89,6 +97,20 @@ final class OriginProtection {
     /** Returns whether a new dead letter is protected, given its origin if this broker group hosts that topic. */
     boolean protectsCopyOf(Optional<TopicView> origin) {
         return origin.isPresent() ? hasProtection(origin.get()) : hasPeers();
+    }
+
+    /** Returns whether a dead letter can stay undeletable after its redrive, for its retention or for another reader. */
+    boolean keepsRedrivenMessages(TopicView deadLetters) {
+        if (deadLetters.keepsAllWhenFull()) {
+            return true;
+        }
+        for (FirstUnreadOffset unread : state.consumerGroups().firstUnreadOffsets(deadLetters.topicId())) {
+            if (!unread.group().startsWith(ResourceNames.REDRIVE_PREFIX)
+                    && unread.offset() < state.queues().maxOffset(deadLetters.topicId(), unread.queueId())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Only the broker groups that host a topic know its policy. */

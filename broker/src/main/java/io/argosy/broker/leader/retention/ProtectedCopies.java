@@ -23,19 +23,22 @@ final class ProtectedCopies {
     private final Map<Integer, Map<Integer, Long>> paidBytes = new HashMap<>();
 
     private final long unpaidBytes;
-    private final long pendingBytes;
+    private final Map<String, Long> bytesByNamespace = new HashMap<>();
+    private final Map<String, Long> pendingBytesByNamespace = new HashMap<>();
 
-    ProtectedCopies(Collection<TopicBacklog> backlogs) {
+    ProtectedCopies(StorageLimits limits, Collection<TopicBacklog> backlogs) {
         long unpaid = 0;
-        long pending = 0;
         for (TopicBacklog backlog : backlogs) {
             int holderId = backlog.topic().topicId();
             if (backlog.protectsPendingRetries()) {
                 holders.put(holderId, backlog);
-                pending += backlog.pendingBytes();
+                String namespace = limits.namespaceOf(backlog.topic());
+                pendingBytesByNamespace.merge(namespace, backlog.pendingBytes(), Long::sum);
+                bytesByNamespace.merge(namespace, backlog.pendingBytes(), Long::sum);
             }
             for (Charge charge : backlog.charges()) {
                 holders.put(holderId, backlog);
+                bytesByNamespace.merge(limits.namespaceOf(charge.payer()), charge.bytes(), Long::sum);
                 if (charge.isPaid()) {
                     paidBytes
                             .computeIfAbsent(charge.payer().topicId(), id -> new TreeMap<>())
@@ -47,7 +50,6 @@ final class ProtectedCopies {
             }
         }
         this.unpaidBytes = unpaid;
-        this.pendingBytes = pending;
     }
 
     boolean isHolder(TopicView topic) {
@@ -65,7 +67,24 @@ final class ProtectedCopies {
 
     /** Returns the size of the retries that may be protected once their delay ends. No origin pays for them until then. */
     long pendingBytes() {
-        return pendingBytes;
+        return sum(pendingBytesByNamespace);
+    }
+
+    long pendingBytesIn(String namespace) {
+        return pendingBytesByNamespace.getOrDefault(namespace, 0L);
+    }
+
+    /** Returns the size of all copies, including the pending ones. */
+    long bytes() {
+        return sum(bytesByNamespace);
+    }
+
+    long bytesIn(String namespace) {
+        return bytesByNamespace.getOrDefault(namespace, 0L);
+    }
+
+    private static long sum(Map<?, Long> bytes) {
+        return bytes.values().stream().mapToLong(Long::longValue).sum();
     }
 
     boolean isPayer(TopicView origin) {
@@ -73,9 +92,7 @@ final class ProtectedCopies {
     }
 
     long bytesPaidBy(TopicView origin) {
-        return paidBytes.getOrDefault(origin.topicId(), Map.of()).values().stream()
-                .mapToLong(Long::longValue)
-                .sum();
+        return sum(paidBytes.getOrDefault(origin.topicId(), Map.of()));
     }
 
     /** Returns the holder with the most bytes that the origin pays for. */

@@ -24,6 +24,9 @@ public final class SendLimits {
     /** Copies may exceed a namespace's limit by the same factor by which the budget exceeds the share of a single topic. */
     private static final double NAMESPACE_COPIES_FACTOR = 4.0 / 3;
 
+    /** Copies always get this part of a limit. Otherwise one failing message could keep the consumers from freeing a full storage. */
+    private static final double COPIES_RATIO_MIN = 0.02;
+
     private final StorageLimits limits;
     private final Map<Integer, Long> reserves;
     private final SharedBudget budget;
@@ -52,7 +55,7 @@ public final class SendLimits {
                 bytesByNamespace.merge(namespace, charge.bytes(), Long::sum);
             }
         }
-        this.copies = new ProtectedCopies(backlogs);
+        this.copies = new ProtectedCopies(limits, backlogs);
         List<SharedBudget.Usage> uses = new ArrayList<>();
         namespaces.forEach((topicId, namespace) -> uses.add(new SharedBudget.Usage(
                 topicId, namespace, Math.max(0, bytesByTopic.getOrDefault(topicId, 0L) - reserveOf(topicId)))));
@@ -114,12 +117,14 @@ public final class SendLimits {
         String rejects =
                 "topic " + holder.name() + " rejects new messages, because undeletable messages fill the storage";
         String advice = "; redrive or delete dead letters, or ask an operator to raise ";
-        if (totalBytes >= totalBytesMax) {
+        if (totalBytes >= totalBytesMax && copies.bytes() > COPIES_RATIO_MIN * limits.limitBytes()) {
             return Optional.of(rejects + advice + "raft.maxBytes");
         }
         String namespace = limits.namespaceOf(holder);
-        if (bytesByNamespace.getOrDefault(namespace, 0L)
-                > NAMESPACE_COPIES_FACTOR * limits.namespaces().storageLimitBytes(namespace)) {
+        long namespaceLimitBytes = limits.namespaces().storageLimitBytes(namespace);
+        long namespaceBytes = bytesByNamespace.getOrDefault(namespace, 0L) + copies.pendingBytesIn(namespace);
+        if (namespaceBytes > NAMESPACE_COPIES_FACTOR * namespaceLimitBytes
+                && copies.bytesIn(namespace) > COPIES_RATIO_MIN * namespaceLimitBytes) {
             return Optional.of(rejects + " of its namespace" + advice + "the --storage of the namespace");
         }
         if (!isPaid && copies.unpaidBytes() > UNPAID_RATIO_MAX * limits.limitBytes()) {
@@ -154,19 +159,20 @@ public final class SendLimits {
 
     /** Returns why the topic rejects sends; empty if it accepts them. */
     Optional<WriteBlockedTopic> blockOf(TopicBacklog backlog) {
-        Limit limit = limitOf(backlog).orElse(null);
-        if (limit == null || limit.freeBytes() > 0) {
-            return Optional.empty();
-        }
+        return limitOf(backlog).filter(limit -> limit.freeBytes() <= 0).map(limit -> blockAt(backlog, limit));
+    }
+
+    /** Describes the topic as it is blocked once it reaches the limit. */
+    WriteBlockedTopic blockAt(TopicBacklog backlog, Limit limit) {
         TopicView topic = backlog.topic();
         boolean isFilledByCopies = limit.cause != Cause.RESERVE && chargedBytes(topic) > backlog.ownShareBytes();
         Optional<TopicBacklog> holder = isFilledByCopies ? copies.largestHolderOf(topic) : Optional.empty();
-        return Optional.of(new WriteBlockedTopic(
+        return new WriteBlockedTopic(
                 topic,
                 holder.orElse(backlog).slowestGroup(),
                 Math.max(1, limit.limitBytes),
                 limit.cause,
                 holder.map(found -> found.topic().name()),
-                limit.cause != Cause.RESERVE && backlog.pendingBytes() > backlog.undeletableBytes()));
+                limit.cause != Cause.RESERVE && backlog.pendingBytes() > backlog.undeletableBytes());
     }
 }

@@ -321,6 +321,10 @@ public final class SpacePolicy {
         return sendLimits.limitOf(backlog);
     }
 
+    WriteBlockedTopic blockAt(TopicBacklog backlog, SendLimits.Limit limit) {
+        return sendLimits.blockAt(backlog, limit);
+    }
+
     /** Returns a size up to which the topic keeps all its messages if no other topic changes. */
     long retainableBytes(TopicBacklog backlog) {
         long shareBytes = (backlog.hasLongRetention() ? unreadShares : retainedShares)

@@ -17,13 +17,20 @@ import java.util.stream.IntStream;
  * @param shareBytes the size at which the consequence begins
  * @param isBacklogProtected whether the unread messages still fit
  * @param largestBacklog the topic that takes the most space, which may be the same topic
+ * @param expectedBlock what will reject the sends, if that is the consequence
  */
 public record TopicAtRisk(
         TopicBacklog backlog,
         long shareBytes,
         boolean isBacklogProtected,
         Consequence consequence,
-        TopicBacklog largestBacklog) {
+        TopicBacklog largestBacklog,
+        Optional<WriteBlockedTopic> expectedBlock) {
+
+    TopicAtRisk(
+            TopicBacklog backlog, long shareBytes, boolean isProtected, Consequence consequence, TopicBacklog largest) {
+        this(backlog, shareBytes, isProtected, consequence, largest, Optional.empty());
+    }
 
     /** A topic is at risk once it takes this fraction of its share. */
     private static final double SHARE_WARN_RATIO = 0.8;
@@ -89,7 +96,13 @@ public record TopicAtRisk(
         long shareBytes = policy.shareBytes(backlog);
         Optional<SendLimits.Limit> limit = policy.sendLimitOf(backlog);
         if (limit.filter(found -> nearlyFills(found.usedBytes(), shareBytes)).isPresent()) {
-            return Optional.of(new TopicAtRisk(backlog, shareBytes, isProtected, Consequence.REJECTS_SENDS, largest));
+            return Optional.of(new TopicAtRisk(
+                    backlog,
+                    shareBytes,
+                    isProtected,
+                    Consequence.REJECTS_SENDS,
+                    largest,
+                    limit.map(found -> policy.blockAt(backlog, found))));
         }
         boolean canLoseUnread = !TopicBacklog.hasUndeletableMessages(backlog.topic())
                 && backlog.charges().isEmpty();

@@ -133,6 +133,15 @@ public final class TopicBacklogs {
                 : topic;
     }
 
+    /** Returns how many bytes of dead letters and retries would begin to count against the share of a topic that becomes protected. */
+    public long unprotectedCopyBytes(TopicView origin, List<TopicBacklog> all) {
+        return all.stream()
+                .filter(backlog -> OriginProtection.appliesTo(backlog.topic())
+                        && backlog.charges().isEmpty())
+                .mapToLong(backlog -> origins.unreadBytesFrom(origin, backlog))
+                .sum();
+    }
+
     /** Measures one topic now. */
     public TopicBacklog backlogOf(TopicView topic) {
         return measure(topic, slowestOffsets(topic), /* opensFiles= */ true);

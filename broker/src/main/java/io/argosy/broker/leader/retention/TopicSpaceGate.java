@@ -137,6 +137,22 @@ public final class TopicSpaceGate implements WriteGate {
         return ownRejectionReason(deadLetters);
     }
 
+    @Override
+    public Optional<String> redriveRejectionReason(int deadLetterTopicId, TopicView destination) {
+        SendLimits current = sendLimits;
+        Optional<TopicView> deadLetters = topics.topic(deadLetterTopicId);
+        boolean isProtected = current.isLimited(destination) || current.copies().isHolder(destination);
+        if (deadLetters.isEmpty()
+                || !isProtected
+                || current.copyRejectionReason(destination, true).isEmpty()
+                || !backlogs.origins().keepsRedrivenMessages(deadLetters.get())) {
+            return Optional.empty();
+        }
+        return Optional.of("undeletable messages fill the storage, and a redrive would add to them, because "
+                + deadLetters.get().name() + " keeps its messages forever or for another consumer group; let that"
+                + " consumer group read them, give the topic a --retention, or ask an operator to raise raft.maxBytes");
+    }
+
     private Optional<String> ownRejectionReason(TopicView topic) {
         Optional<WriteBlockedTopic> full = writeBlockOf(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);

@@ -41,6 +41,11 @@ public record WriteBlockedTopic(
         BLOCKS_TRIM
     }
 
+    /** Returns whether deleting the topic's own stored messages is what frees its share. */
+    public boolean isFilledByOwnMessages() {
+        return failedMessageTopic.isEmpty() && !isMostlyPending;
+    }
+
     /** Returns the error text for tombstones that exceed the {@linkplain TombstoneMargins margin}. */
     String tombstoneReason() {
         return "topic " + topic.name()
@@ -140,7 +145,10 @@ public record WriteBlockedTopic(
             return "start more consumers of " + OriginProtection.groupOf(holder);
         }
         String owner = ShellQuoting.quoteLastArgument(OriginProtection.groupOf(holder));
-        return "redrive them with " + ShellQuoting.inSentence("argosy dlq redrive " + owner) + ", delete them with "
+        String recover = topic.isCompacted()
+                ? "a compacted topic accepts no redrive, so send the values again"
+                : "redrive them with " + ShellQuoting.inSentence("argosy dlq redrive " + owner);
+        return recover + ", delete them with "
                 + ShellQuoting.inSentence("argosy topic truncate " + ShellQuoting.quoteLastArgument(holder));
     }
 }

@@ -68,13 +68,15 @@ record RefuseBacklogAdmission(
 
     private Optional<String> checkBacklogFits(TopicBacklog after, String nextStep) {
         TopicView changed = after.topic();
-        long bytes = changed.keepsAllWhenFull() ? after.retainedBytes() : after.unreadBytes();
-        if (bytes == 0) {
-            return Optional.empty();
-        }
         List<TopicBacklog> others = backlogs.get().stream()
                 .filter(other -> other.topic().topicId() != changed.topicId())
                 .toList();
+        long bytes = (changed.keepsAllWhenFull() ? after.retainedBytes() : after.unreadBytes())
+                + after.pendingBytes()
+                + dependencies.leader().backlogs().unprotectedCopyBytes(changed, others);
+        if (bytes == 0) {
+            return Optional.empty();
+        }
         List<TopicView> topics = Stream.concat(others.stream().map(TopicBacklog::topic), Stream.of(changed))
                 .toList();
         var limits = new SendLimits(dependencies.leader().spaceMonitor().limits(), topics, others);

@@ -13,6 +13,7 @@ import io.argosy.proto.v1.TopicRisk;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -37,7 +38,7 @@ final class UnreadMessageReport {
                         .setIsShare(full.cause() != WriteBlockedTopic.Cause.RESERVE)
                         .setKeepsForever(full.topic().keepsAllWhenFull()
                                 && full.cause() != WriteBlockedTopic.Cause.RESERVE
-                                && full.failedMessageTopic().isEmpty())
+                                && full.isFilledByOwnMessages())
                         .setCompacted(full.topic().isCompacted())
                         .setAwaitsCoordinator(full.cause() == WriteBlockedTopic.Cause.OPEN_BRANCH)
                         .setIsNamespaceLimit(full.cause() == WriteBlockedTopic.Cause.NAMESPACE)
@@ -77,12 +78,16 @@ final class UnreadMessageReport {
     private static TopicRisk toProto(TopicAtRisk risk) {
         boolean isLimitedByReserve = risk.topic().rejectsWhenFull()
                 && risk.shareBytes() <= risk.topic().reserveBytes();
+        Optional<WriteBlockedTopic> byOthers = risk.expectedBlock().filter(block -> !block.isFilledByOwnMessages());
+        Optional<String> group = byOthers.isPresent()
+                ? byOthers.get().blockingGroup()
+                : risk.backlog().slowestGroup();
         return TopicRisk.newBuilder()
                 .setTopic(risk.topic().name())
-                .setGroup(risk.backlog().slowestGroup().orElse(""))
+                .setGroup(group.orElse(""))
                 .setUnreadBytes(risk.backlog().unreadBytes())
                 .setRetainedBytes(risk.backlog().retainedBytes())
-                .setKeepsForever(risk.topic().keepsAllWhenFull() && !isLimitedByReserve)
+                .setKeepsForever(risk.topic().keepsAllWhenFull() && !isLimitedByReserve && byOthers.isEmpty())
                 .setCompacted(risk.topic().isCompacted())
                 .setShareBytes(risk.shareBytes())
                 .setIsProtected(risk.isBacklogProtected())

@@ -86,6 +86,10 @@ abstract class GatedHistoryFixture extends HistoryFixture {
         return gate.orElseThrow().deadLetterRejectionReason(topic(deadLetters), origin);
     }
 
+    Optional<String> redriveRejection(int deadLetters, int destination) {
+        return gate.orElseThrow().redriveRejectionReason(deadLetters, topic(destination));
+    }
+
     /** Sends single messages to queue 0 until one is rejected, and returns how many were accepted. */
     int offer(int topicId, int messagesMax) {
         int sent = 0;

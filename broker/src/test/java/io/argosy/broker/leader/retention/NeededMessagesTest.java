@@ -248,6 +248,42 @@ class NeededMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
+    void redriveThatFreesNoDeadLetterStopsAtTheBudget() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        change("alerts", holder, new ProgressChange.Opened(0));
+        int moved = fail(ledger, holder, 500);
+
+        int redriven = 0;
+        for (;
+                redriven < moved
+                        && rejection(ledger).isPresent()
+                        && redriveRejection(holder, ledger).isEmpty();
+                redriven++) {
+            store(ledger, 1);
+            acknowledge("%REDRIVE%payers", holder, redriven, 1);
+        }
+
+        assertThat(redriven).isBetween(80, 120);
+        acknowledge("alerts", holder, 0, moved);
+        assertThat(redriveRejection(holder, ledger)).isEmpty();
+    }
+
+    @Test
+    void deadLettersAreKnownThatAChangeToRefuseWouldProtect() {
+        int clicks = createTopic("clicks", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        assertThat(fail(clicks, holder, 50)).isEqualTo(50);
+        TopicBacklogs backlogs = newBacklogs();
+        List<TopicBacklog> all = backlogs.measureAll();
+
+        assertThat(backlogs.unprotectedCopyBytes(topic(clicks), all))
+                .isEqualTo(backlog(holder).unreadBytes());
+        assertThat(backlogs.unprotectedCopyBytes(topic(createTopic("other", DELETE_OLDEST)), all))
+                .isZero();
+    }
+
+    @Test
     void errorNamesAnotherReaderThatHoldsRedrivenDeadLetters() {
         int ledger = createTopic("ledger", REFUSE);
         int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);

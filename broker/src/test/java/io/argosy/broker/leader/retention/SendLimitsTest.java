@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.BrokerFixtures;
 import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
 import io.argosy.broker.state.command.CleanupPolicy;
+import io.argosy.broker.state.command.CompactionPolicy;
 import io.argosy.wire.name.Namespaces;
 import java.util.List;
 import java.util.Optional;
@@ -95,6 +96,48 @@ class SendLimitsTest extends SpaceFixture {
 
         assertThat(copyRejection(ledger, holder, 300)).isEmpty();
         assertThat(copyRejection(ledger, holder, 301).orElseThrow()).contains("--storage");
+    }
+
+    @Test
+    void backlogAboveTheBudgetLeavesALittleSpaceForTheMessagesThatFail() {
+        Topic ledger = new Topic("ledger", 0, 8_200);
+        ledger.refuses = true;
+        Topic holder = new Topic("%DLQ%payers", 0, 0);
+
+        assertThat(copyRejection(ledger, holder, 200)).isEmpty();
+        assertThat(copyRejection(ledger, holder, 201)).isPresent();
+    }
+
+    @Test
+    void pendingRetriesCountTowardsTheBoundOfTheirNamespace() {
+        storageLimits.put("a", 900L);
+        Topic retries = new Topic("%RETRY%a%payers", 0, 0);
+        retries.pendingBytes = 1_201;
+        var limits =
+                new SendLimits(limits(), List.of(), List.of(retries.backlog().withProtection(List.of(), true)));
+
+        assertThat(limits.copyRejectionReason(retries.view(), true).orElseThrow())
+                .contains("--storage");
+    }
+
+    @Test
+    void shareThatDeadLettersFillIsNotBlamedOnTheStoredMessages() {
+        Topic table = new Topic("table", 100, 0);
+        table.compaction = CompactionPolicy.of(CleanupPolicy.COMPACT, 0, 0, Long.MAX_VALUE, 0.5);
+        var charge = new TopicBacklog.Charge(table.view(), 4_000);
+        TopicBacklog copies = new Topic("%DLQ%payers", 0, 4_000).backlog().withProtection(List.of(charge), false);
+
+        WriteBlockedTopic block = TopicAtRisk.find(new SpacePolicy(limits(), List.of(table.backlog(), copies)), 0.5)
+                .get(0)
+                .expectedBlock()
+                .orElseThrow();
+
+        assertThat(block.isFilledByOwnMessages()).isFalse();
+        assertThat(new WriteBlockedTopic(
+                                table.view(), Optional.empty(), 1, Cause.FOREVER, block.failedMessageTopic(), false)
+                        .reason())
+                .contains("send the values again")
+                .doesNotContain("dlq redrive");
     }
 
     private Optional<String> copyRejection(Topic origin, Topic holder, long copiedBytes) {

@@ -40,6 +40,7 @@ abstract class SpaceFixture {
         final String name;
         long readBytes;
         long unreadBytes;
+        long pendingBytes;
         long reserveBytes;
         boolean refuses;
         boolean forever;
@@ -87,7 +88,7 @@ abstract class SpaceFixture {
                     bytes(),
                     bytes(),
                     unreadBytes,
-                    0,
+                    pendingBytes,
                     FinishedMessages.NONE,
                     List.of(),
                     false,

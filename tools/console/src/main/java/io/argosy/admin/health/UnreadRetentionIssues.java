@@ -129,7 +129,9 @@ public final class UnreadRetentionIssues {
         };
         String consume =
                 risk.getGroup().isEmpty() ? "Start its consumers" : "Start more consumers of " + risk.getGroup();
-        String reader = ResourceNames.isDlqTopic(risk.getTopic()) ? "Redrive its dead letters" : consume;
+        boolean hasDeadLetters =
+                ResourceNames.isDlqTopic(risk.getTopic()) || risk.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX);
+        String reader = hasDeadLetters ? "Redrive its dead letters" : consume;
         return new HealthIssue(
                 HealthIssueKind.TOPIC_AT_RISK,
                 risk.getTopic(),
