@@ -269,6 +269,7 @@ public final class DeadLetterMover {
             return;
         }
         ConditionalEnqueue release;
+        int destinationId;
         try {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = deadLetters.or(() -> leases.topics().topic(destination(move, message)));
@@ -298,6 +299,7 @@ public final class DeadLetterMover {
                 finishOnLoop(move, rejection.get());
                 return;
             }
+            destinationId = topic.get().topicId();
             release = move.mode.isRedrive()
                     ? redriveCommand(move, topic.get(), message)
                     : deadLetterCommand(move, topic.get(), message);
@@ -307,16 +309,20 @@ public final class DeadLetterMover {
         }
         int bytes = LogWriteMeter.entryBytes(move.lease.failure())
                 + messages.get(0).bytes().remaining();
-        propose(
-                move,
-                release,
-                ConditionalEnqueueApplier.Outcome.class,
-                outcome -> leases.loop().execute(() -> {
-                    if (move.mode == MoveMode.TO_DLQ_WITH_RETRY || move.mode == MoveMode.BY_OPERATOR) {
-                        move.active.chargeConsumingUser(bytes);
-                    }
-                    onMoved(move, outcome);
-                }));
+        propose(move, release, ConditionalEnqueueApplier.Outcome.class, outcome -> {
+            Runnable finish = () -> leases.loop().execute(() -> {
+                if (move.mode == MoveMode.TO_DLQ_WITH_RETRY || move.mode == MoveMode.BY_OPERATOR) {
+                    move.active.chargeConsumingUser(bytes);
+                }
+                onMoved(move, outcome);
+            });
+            // A redrive fills the log as a producer does, and its next move waits for this one.
+            if (move.mode.isRedrive()) {
+                gate().respondWithThrottling(destinationId, bytes, finish);
+            } else {
+                finish.run();
+            }
+        });
     }
 
     /**

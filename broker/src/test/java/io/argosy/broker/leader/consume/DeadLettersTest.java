@@ -100,6 +100,31 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).hasSize(1);
     }
 
+    @Test
+    void redriveIsSlowedLikeAProducerWhileSpaceIsReclaimed() {
+        createDeadLetters(2);
+        List<Runnable> delayed = new ArrayList<>();
+        deadLetterGate = new WriteGate() {
+            @Override
+            public Optional<String> rejectionReason() {
+                return Optional.empty();
+            }
+
+            @Override
+            public void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
+                delayed.add(response);
+            }
+        };
+
+        List<RedriveResult> results = redrive(MessageFilter.ALL, 100);
+        assertThat(delayed).hasSize(1);
+        deadLetterGate = Optional::empty;
+        delayed.get(0).run();
+        advanceTime(3);
+
+        assertThat(results).containsExactly(new RedriveResult(true, 2, ""));
+    }
+
     private void receiveAndNack(String failure) {
         Sink sink = changeInvisibility(receive(true).messages().get(0), 1, "argosy-client", failure);
         assertThat(sink.changeInvisibilityCode()).isEqualTo(Code.OK);
