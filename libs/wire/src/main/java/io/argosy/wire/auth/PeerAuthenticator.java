@@ -15,8 +15,10 @@ import io.argosy.wire.auth.PeerAuthSession.Proof;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.PeerTls;
 import io.grpc.Attributes;
+import io.grpc.Codec;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Metadata;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerCall;
@@ -103,6 +105,10 @@ public final class PeerAuthenticator {
     /** Like {@link #enableTlsAndAuthentication(NettyServerBuilder)}, and optionally admits callers without TLS too. */
     public void enableTlsAndAuthentication(NettyServerBuilder listener, Optional<PlaintextAccess> plaintext) {
         tls.enableTls(listener, plaintext.isPresent(), rejections::onRejected);
+        if (plaintext.isPresent()) {
+            // Callers then reach gRPC before they authenticate, and their limit counts only compressed bytes.
+            listener.decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
+        }
         listener.addTransportFilter(new SessionFilter(plaintext))
                 .intercept(new AuthInterceptor(plaintext))
                 .addService(new AuthService());

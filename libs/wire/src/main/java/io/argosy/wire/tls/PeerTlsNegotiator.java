@@ -143,7 +143,9 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
             SslContext now = context.get();
             if (!encrypted && acceptsPlaintext) {
-                installNextHandler(channel, serverPlaintext().newHandler(grpcHandler));
+                if (connectionGuard.admitPlaintext()) {
+                    installNextHandler(channel, serverPlaintext().newHandler(grpcHandler));
+                }
                 return;
             }
             if (!encrypted) {

@@ -23,6 +23,9 @@ final class PreAuthConnectionLimiter {
     /** The limit before authentication. A handshake with a long certificate chain needs about a third of it. */
     static final int BYTES_BEFORE_AUTH_MAX = 16 << 10;
 
+    /** Without TLS, all these bytes can open gRPC calls. The proof of the cluster secret needs about a third of them. */
+    static final int PLAINTEXT_BYTES_BEFORE_AUTH_MAX = 2 << 10;
+
     /**
      * The time after which a connection that is still unauthenticated is closed. It covers the TLS handshake and any
      * authentication exchange that follows the handshake.
@@ -63,6 +66,7 @@ final class PreAuthConnectionLimiter {
 
         private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
         private long receivedBytes;
+        private boolean isPlaintext;
         private Optional<Future<?>> timeoutTask = Optional.empty();
 
         @Override
@@ -86,13 +90,28 @@ final class PreAuthConnectionLimiter {
         public void channelRead(ChannelHandlerContext context, Object message) {
             // Check the byte limit before counting the current read. This read may complete the TLS handshake and
             // already contain application data, which must not count against the limit for unauthenticated connections.
-            if (receivedBytes > BYTES_BEFORE_AUTH_MAX) {
+            boolean isOverLimit = receivedBytes > BYTES_BEFORE_AUTH_MAX;
+            receivedBytes += message instanceof ByteBuf read ? read.readableBytes() : 0;
+            if (isOverLimit || (isPlaintext && receivedBytes > PLAINTEXT_BYTES_BEFORE_AUTH_MAX)) {
                 ReferenceCountUtil.release(message);
                 disconnect();
                 return;
             }
-            receivedBytes += message instanceof ByteBuf read ? read.readableBytes() : 0;
             context.fireChannelRead(message);
+        }
+
+        /**
+         * Applies the lower limit of a connection without TLS. Call it on the connection's event loop.
+         *
+         * @return false if the bytes that were already received exceed it, so that the connection is closed
+         */
+        boolean admitPlaintext() {
+            isPlaintext = true;
+            if (receivedBytes > PLAINTEXT_BYTES_BEFORE_AUTH_MAX) {
+                disconnect();
+                return false;
+            }
+            return true;
         }
 
         /**

@@ -15,8 +15,12 @@ import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.proto.v1.TellTimeRequest;
 import io.argosy.wire.auth.ClusterSecret.ProofRole;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -29,6 +33,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +67,38 @@ class PlaintextAccessTest {
         assertThat(principal(channel)).isEqualTo("g1/2");
         assertThatThrownBy(() -> RaftPeerGrpc.newBlockingStub(channel).tellTime(TellTimeRequest.getDefaultInstance()))
                 .hasMessageContaining("TellTime requires TLS");
+    }
+
+    @Test
+    void unauthenticatedCallerCannotMakeTheListenerDecompress() throws IOException {
+        var stub = PeerAuthGrpc.newBlockingStub(plaintextChannel(start(SECRET, ACCESS)))
+                .withCompression("gzip");
+        var request = AuthBeginRequest.newBuilder()
+                .setClientNonce(CLIENT_NONCE)
+                .setPrincipal("g1/2")
+                .build();
+
+        assertThatThrownBy(() -> stub.begin(request)).hasMessageContaining("UNIMPLEMENTED");
+    }
+
+    @Test
+    void unauthenticatedCallerCannotKeepManyCallsOpen() throws Exception {
+        ManagedChannel channel = plaintextChannel(start(SECRET, ACCESS));
+        var closed = new CompletableFuture<Status>();
+
+        for (int i = 0; i < 400; i++) {
+            channel.newCall(PeerAuthGrpc.getBeginMethod(), CallOptions.DEFAULT)
+                    .start(
+                            new ClientCall.Listener<>() {
+                                @Override
+                                public void onClose(Status status, Metadata trailers) {
+                                    closed.complete(status);
+                                }
+                            },
+                            new Metadata());
+        }
+
+        assertThat(closed.get(15, TimeUnit.SECONDS).isOk()).isFalse();
     }
 
     @Test
