@@ -26,6 +26,9 @@ final class SegmentReader {
      */
     private static final long COALESCED_READ_GAP_BYTES_MAX = 8 << 10;
 
+    /** The same for bytes that are not cached, where each read is a request to the disk. */
+    private static final long UNCACHED_READ_GAP_BYTES_MAX = 64 << 10;
+
     /**
      * If two positions in the sparse index are further apart than this, the entry headers between them are scanned to
      * locate an entry exactly.
@@ -131,6 +134,8 @@ final class SegmentReader {
             SegmentIndex.ReadPosition place = locate(segment.index.locate(indexes[next]), indexes[next], end);
             long endIndex = Math.min(lastIndex + 1, place.endIndex());
             long groupEnd = Math.min(end, place.nextPosition());
+            boolean isCached = segmentIsActive || segment.file().admitsCachedRead(place.position(), 0);
+            long gapBytesMax = isCached ? COALESCED_READ_GAP_BYTES_MAX : UNCACHED_READ_GAP_BYTES_MAX;
             int groupTo = next;
             for (SegmentIndex.ReadPosition last = place; indexes[groupTo] < endIndex; ) {
                 groupEnd = Math.min(end, last.nextPosition());
@@ -139,7 +144,7 @@ final class SegmentReader {
                     break;
                 }
                 last = segment.index.locate(indexes[groupTo]);
-                if (last.position() - groupEnd > COALESCED_READ_GAP_BYTES_MAX
+                if (last.position() - groupEnd > gapBytesMax
                         || Math.min(end, last.nextPosition()) - place.position() > room.remaining()) {
                     break;
                 }

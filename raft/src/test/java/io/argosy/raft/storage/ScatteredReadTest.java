@@ -37,6 +37,8 @@ class ScatteredReadTest {
     private final List<byte[]> payloads = new ArrayList<>();
     private final FaultyDisk disk = new FaultyDisk(random);
     private final Set<Path> uncachedReadFiles = new HashSet<>();
+    private int uncachedReadCount;
+    private boolean isCached = true;
     private DiskReplicaStore store;
 
     /** Four segments of entries of 0 to 100,000 bytes, most of them small, some of them written twice. */
@@ -63,7 +65,13 @@ class ScatteredReadTest {
                     @Override
                     public int readUncached(ByteBuffer target, long position) throws IOException {
                         uncachedReadFiles.add(file);
+                        uncachedReadCount++;
                         return super.readUncached(target, position);
+                    }
+
+                    @Override
+                    public boolean admitsCachedRead(long position, int bytes) {
+                        return isCached;
                     }
                 };
             }
@@ -132,9 +140,8 @@ class ScatteredReadTest {
         assertThat(store.log().read(indexes, 10, 13, buffer)).hasSize(3);
     }
 
-    @Test
-    void batchesOfKafkasDefaultSizeAreReadWithoutTheirNeighbors() throws IOException {
-        int batchBytes = 15_600;
+    /** Returns the indexes of every third batch. */
+    private long[] appendBatchesOfThreeQueues(int batchBytes) throws IOException {
         store.log().rollSegment();
         long first = store.log().lastIndex() + 1;
         for (int append = 0; append < 10; append++) {
@@ -145,7 +152,24 @@ class ScatteredReadTest {
             }
             store.log().append(batches);
         }
-        long[] indexes = LongStream.range(0, 16).map(i -> first + 3 * i).toArray();
+        return LongStream.range(0, 16).map(i -> first + 3 * i).toArray();
+    }
+
+    @Test
+    void nearbyBatchesThatAreNotCachedShareOneDiskRequest() throws IOException {
+        long[] indexes = appendBatchesOfThreeQueues(15_600);
+        store.log().rollSegment();
+        isCached = false;
+
+        assertThat(store.log().read(indexes, 0, indexes.length, ByteBuffer.allocate(SEGMENT_BYTES)))
+                .hasSize(16);
+        assertThat(uncachedReadCount).isOne();
+    }
+
+    @Test
+    void batchesOfKafkasDefaultSizeAreReadWithoutTheirNeighbors() throws IOException {
+        int batchBytes = 15_600;
+        long[] indexes = appendBatchesOfThreeQueues(batchBytes);
         ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
 
         assertThat(store.log().read(indexes, 0, indexes.length, buffer))
