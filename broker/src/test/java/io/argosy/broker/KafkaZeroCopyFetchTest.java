@@ -5,7 +5,6 @@ import static io.argosy.broker.KafkaFetchTest.connect;
 import static io.argosy.broker.KafkaFetchTest.createTopic;
 import static io.argosy.broker.KafkaFetchTest.errorOf;
 import static io.argosy.broker.KafkaFetchTest.fetch;
-import static io.argosy.broker.KafkaFetchTest.from;
 import static io.argosy.broker.KafkaFetchTest.partitions;
 import static io.argosy.broker.KafkaFetchTest.publish;
 import static io.argosy.broker.KafkaFetchTest.viewOf;
@@ -201,7 +200,8 @@ final class KafkaZeroCopyFetchTest {
     private void readBothPartitions(KafkaTestClient client, int version) {
         int[] next = {0, 0};
         while (next[0] < expected.get(0).size() || next[1] < expected.get(1).size()) {
-            var request = fetch(TOPIC, topicId, from(0, 2L * next[0]), from(1, 2L * next[1]));
+            var request =
+                    fetch(TOPIC, topicId, KafkaFetchTest.from(0, 2L * next[0]), KafkaFetchTest.from(1, 2L * next[1]));
             for (PartitionData partition : partitions(client.call(request, version))) {
                 next[partition.partitionIndex()] += assertBatches(partition, next[partition.partitionIndex()]);
             }
@@ -226,9 +226,9 @@ final class KafkaZeroCopyFetchTest {
             for (int version : new int[] {4, 11, VERSION}) {
                 readBothPartitions(client, version);
             }
-            client.send(fetch(TOPIC, topicId, from(0, 3)), VERSION);
+            client.send(fetch(TOPIC, topicId, KafkaFetchTest.from(0, 3)), VERSION);
             client.send(new MetadataRequestData().setTopics(null), 12);
-            client.send(fetch(TOPIC, topicId, from(0, 0).setPartitionMaxBytes(1)), VERSION);
+            client.send(fetch(TOPIC, topicId, KafkaFetchTest.from(0, 0).setPartitionMaxBytes(1)), VERSION);
 
             assertThat(assertBatches(partitions(client.receive()).get(0), 1)).isPositive();
             assertThat(client.<MetadataResponseData>receive().topics()).isNotEmpty();
@@ -265,9 +265,9 @@ final class KafkaZeroCopyFetchTest {
         }
 
         try (var client = connect(broker)) {
-            FetchResponseData before = client.call(fetch(TOPIC, topicId, from(0, 0)), VERSION);
+            FetchResponseData before = client.call(fetch(TOPIC, topicId, KafkaFetchTest.from(0, 0)), VERSION);
             assertThat(assertBatches(partitions(before).get(0), 0)).isOne();
-            FetchResponseData at = client.call(fetch(TOPIC, topicId, from(0, 2)), VERSION);
+            FetchResponseData at = client.call(fetch(TOPIC, topicId, KafkaFetchTest.from(0, 2)), VERSION);
             assertThat(errorOf(partitions(at).get(0))).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
         }
         assertThat(history().corruptNames()).hasSize(1);
@@ -296,7 +296,7 @@ final class KafkaZeroCopyFetchTest {
         commit(broker, new DeleteBefore(1, List.of(start), DeleteBefore.Cause.SPACE));
 
         try (var client = connect(broker)) {
-            FetchResponseData response = client.call(fetch(TOPIC, topicId, from(0, 0)), VERSION);
+            FetchResponseData response = client.call(fetch(TOPIC, topicId, KafkaFetchTest.from(0, 0)), VERSION);
             assertThat(recordsOf(partitions(response).get(0))
                             .records()
                             .iterator()
@@ -314,7 +314,7 @@ final class KafkaZeroCopyFetchTest {
         socket.connect(new InetSocketAddress(
                 InetAddress.getLoopbackAddress(), broker.clientAddress().port()));
         // Version 10 has no read-ahead, so only responses reserve memory.
-        FetchRequestData request = fetch(TOPIC, topicId, from(0, 0));
+        FetchRequestData request = fetch(TOPIC, topicId, KafkaFetchTest.from(0, 0));
 
         try (var idle = new KafkaTestClient(socket);
                 var other = connect(broker)) {

@@ -82,7 +82,8 @@ final class SendBatcherTest {
                     .containsExactly(0L, 1L);
         } finally {
             busy.countDown();
-            networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+            var unused =
+                    networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }
     }
 
@@ -91,7 +92,7 @@ final class SendBatcherTest {
         var networkThread = EventLoops.newGroup("test-network", 1);
         Response first = networkThread.submit(() -> startSend(message("a"))).get();
         Response second = startSend(message("b"));
-        networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+        var unused = networkThread.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
 
         leader.raft.resumeCommits();
 
