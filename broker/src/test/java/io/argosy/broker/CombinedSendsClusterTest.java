@@ -140,6 +140,23 @@ class CombinedSendsClusterTest {
     }
 
     @Test
+    void sendsOfAClientThatDisconnectsWithoutWaitingAreStored() throws Exception {
+        int leader = cluster.awaitLeader();
+        for (int round = 0; round < 10; round++) {
+            String topic = "gone-" + round;
+            try (RemotingSocket client = connect(leader, "app")) {
+                createTopic(client, topic);
+                client.write(numberedSends("app", topic, 0, 20));
+            }
+
+            try (RemotingSocket reader = connect(leader, "app")) {
+                await().untilAsserted(
+                                () -> assertThat(storedNumbers(reader, topic)).hasSize(20));
+            }
+        }
+    }
+
+    @Test
     void burstDoesNotPassAQuotaAsOneRequest() throws Exception {
         try (RemotingSocket client = connect(cluster.awaitLeader() % 3 + 1, "limited")) {
             client.write(numberedSends("limited", "limited", 0, 200));

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import io.argosy.broker.api.BrokerError;
+import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.protocol.CombinedSends;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +21,10 @@ public interface SendAdmission {
     /** The most single sends, and the most bytes of their messages, that may share one call of the broker API. */
     record CombiningLimits(int sends, long bytes) {
         static final CombiningLimits NONE = new CombiningLimits(1, 0);
-        static final CombiningLimits MAX = new CombiningLimits(CombinedSends.SENDS_MAX, 256 << 10);
+
+        /** With its framing, a call stays a small reservation of memory, which large requests cannot crowd out. */
+        static final CombiningLimits MAX =
+                new CombiningLimits(CombinedSends.SENDS_MAX, ByteBudget.SMALL_RESERVATION_BYTES_MAX - (4 << 10));
 
         boolean areReachedBy(int sendCount, long sendBytes) {
             return sendCount >= sends || sendBytes >= bytes;

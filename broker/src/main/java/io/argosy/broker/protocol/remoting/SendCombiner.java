@@ -122,6 +122,8 @@ final class SendCombiner {
         if (call == null) {
             call = new PendingCall(deadlineNanos);
             pendingCalls.put(send.fullTopic, call);
+            // A client may disconnect without waiting for the responses, while its sends collect.
+            send.request.whenResponseWritten(connection.client().deferClose(connection::execute));
         }
         call.add(send, bytes, deadlineNanos);
         pendingSends++;

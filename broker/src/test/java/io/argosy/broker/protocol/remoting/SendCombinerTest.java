@@ -11,6 +11,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingSocket;
@@ -184,7 +185,7 @@ class SendCombinerTest {
                 calls.stream().mapToInt(call -> call.request.getMessagesCount()).sum() == 1_020);
         assertThat(calls).allSatisfy(call -> {
             assertThat(call.request.getMessagesCount()).isLessThanOrEqualTo(CombinedSends.SENDS_MAX);
-            assertThat(call.request.getSerializedSize()).isLessThan(260 << 10);
+            assertThat(call.request.getSerializedSize()).isLessThan(ByteBudget.SMALL_RESERVATION_BYTES_MAX - 512);
         });
     }
 
