@@ -518,6 +518,7 @@ public final class LeaderWiring {
                 dependencies.timers,
                 dependencies.clock));
         cluster.partHost().setQuotas(new PartQuotas(topicAccess, state().topics(), spaceMonitor));
+        backlogs.setPeerTopics((peer, topic) -> cluster.view().mayHost(peer, topic));
         brokerGroups = Optional.of(cluster);
         return cluster;
     }

@@ -40,6 +40,16 @@ public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
         }
     }
 
+    /** Returns whether the named peer hosted the topic at its last report, or has not reported. */
+    public boolean mayHost(String peerName, String topic) {
+        for (Peer peer : peers) {
+            if (peer.listing.name().equals(peerName) && peer.report.isPresent()) {
+                return peer.topics.containsKey(topic);
+            }
+        }
+        return true;
+    }
+
     /** Returns an error if a broker group is unresponsive. */
     public Optional<BrokerError> unavailable() {
         return unavailable(peers);

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +35,7 @@ final class MessageOrigins {
     /** The origin of the messages that name no topic, or one that was deleted permanently. */
     static final int NONE = 0;
 
-    /** The origin of the messages that name a topic which this broker group does not have. */
+    /** The origin of the messages that name a topic which only another broker group may have. */
     static final int NOT_HOSTED = -2;
 
     /** The origin of the messages that have not been read yet. */
@@ -51,9 +52,6 @@ final class MessageOrigins {
 
     /** The examined messages of one origin. */
     private static final class Messages {
-        /** Whether this broker group is known to have hosted the origin. */
-        boolean wasHosted;
-
         final Map<Integer, OffsetSet> offsetsByQueue = new HashMap<>();
         long count;
         long bytes;
@@ -61,6 +59,7 @@ final class MessageOrigins {
 
     private final MessageScanner scanner;
     private final TopicTable topics;
+    private final Predicate<String> mayBeOnPeer;
 
     /** By name, because a topic can be deleted, created again or added to this broker group after its messages were examined. */
     private final Map<String, Messages> messagesByOrigin = new TreeMap<>();
@@ -69,7 +68,8 @@ final class MessageOrigins {
     private long[] firstOffsets = {};
     private long[] nextOffsets = {};
 
-    MessageOrigins(MessageScanner scanner) {
+    MessageOrigins(MessageScanner scanner, Predicate<String> mayBeOnPeer) {
+        this.mayBeOnPeer = mayBeOnPeer;
         this.scanner = scanner;
         this.topics = scanner.state().topics();
     }
@@ -88,9 +88,7 @@ final class MessageOrigins {
             long count = unreadCount(messages, backlog.finished());
             if (count > 0) {
                 weights.merge(
-                        idOf(topic, origin.getKey(), messages),
-                        (double) count * messages.bytes / messages.count,
-                        Double::sum);
+                        idOf(topic, origin.getKey()), (double) count * messages.bytes / messages.count, Double::sum);
                 examinedCount += count;
             }
         }
@@ -149,8 +147,7 @@ final class MessageOrigins {
     private void add(TopicView topic, int queueId, long offset, ByteBuffer bytes) throws IOException {
         int sizeBytes = bytes.remaining();
         EditableMessage message = EditableMessage.parse(bytes);
-        boolean isDeadLetter = ResourceNames.isDlqTopic(topic.name());
-        String name = isDeadLetter
+        String name = ResourceNames.isDlqTopic(topic.name())
                 ? message.property(DeadLetterProperties.ORIGIN_TOPIC, "")
                 : message.remotingProperty(RemotingProperties.RETRY_TOPIC);
         if (messagesByOrigin.size() >= ORIGINS_MAX
@@ -159,25 +156,23 @@ final class MessageOrigins {
             name = OTHER_ORIGINS;
         }
         Messages messages = messagesByOrigin.computeIfAbsent(name, absent -> new Messages());
-        // Only a retry topic receives messages of other broker groups.
-        messages.wasHosted |= isDeadLetter
-                && !name.equals(OTHER_ORIGINS)
-                && message.property(DeadLetterProperties.RETRY_TOPIC, "").isEmpty();
         messages.offsetsByQueue.computeIfAbsent(queueId, id -> new OffsetSet()).add(offset, offset + 1);
         messages.count++;
         messages.bytes += Math.max(1, sizeBytes);
     }
 
-    private int idOf(TopicView holder, String name, Messages messages) {
+    private int idOf(TopicView holder, String name) {
         if (name.isEmpty()) {
             return NONE;
         }
         Optional<TopicView> origin = find(holder, name);
         if (origin.isPresent()) {
-            messages.wasHosted = true;
             return origin.get().topicId();
         }
-        return messages.wasHosted ? NONE : NOT_HOSTED;
+        boolean isOnPeer = name.equals(OTHER_ORIGINS)
+                || mayBeOnPeer.test(name)
+                || mayBeOnPeer.test(Namespaces.join(Namespaces.prefixOf(holder.name()), name));
+        return isOnPeer ? NOT_HOSTED : NONE;
     }
 
     /** A client that sends a retry itself may not know its namespace. */

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -28,6 +29,8 @@ final class OriginProtection {
     private final UnaryOperator<TopicView> currentProtection;
     private final Map<Integer, MessageOrigins> originsByTopicId = new ConcurrentHashMap<>();
     private final Map<Integer, Map<Integer, Double>> lastFractionsByTopicId = new ConcurrentHashMap<>();
+
+    private volatile BiPredicate<String, String> peerMayHost = (peer, topic) -> true;
 
     /** @param scanner empty if messages cannot be read, so that all count as unexamined */
     OriginProtection(
@@ -61,8 +64,8 @@ final class OriginProtection {
             return List.of();
         }
         if (readsMessages && scanner.isPresent()) {
-            MessageOrigins origins =
-                    originsByTopicId.computeIfAbsent(topic.topicId(), id -> new MessageOrigins(scanner.get()));
+            MessageOrigins origins = originsByTopicId.computeIfAbsent(
+                    topic.topicId(), id -> new MessageOrigins(scanner.get(), this::mayBeOnPeer));
             lastFractionsByTopicId.put(topic.topicId(), origins.fractions(backlog));
         }
         String group = groupOf(topic.name());
@@ -94,9 +97,23 @@ final class OriginProtection {
                 && protectedTopicOf(groupOf(backlog.topic().name())).isPresent();
     }
 
-    /** Returns whether a new dead letter is protected, given its origin if this broker group hosts that topic. */
-    boolean protectsCopyOf(Optional<TopicView> origin) {
-        return origin.isPresent() ? hasProtection(origin.get()) : hasPeers();
+    /** Returns whether a new dead letter of the named origin is protected. */
+    boolean protectsCopyOf(String originName) {
+        Optional<TopicView> origin = state.topics().topic(originName);
+        return origin.isPresent() ? hasProtection(origin.get()) : mayBeOnPeer(originName);
+    }
+
+    void setPeerTopics(BiPredicate<String, String> test) {
+        peerMayHost = test;
+    }
+
+    private boolean mayBeOnPeer(String topic) {
+        for (String name : state.directory().peerNames()) {
+            if (peerMayHost.test(name, topic)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns whether a dead letter can stay undeletable after its redrive, for its retention or for another reader. */

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -107,6 +108,11 @@ public final class TopicBacklogs {
         this.origins = new OriginProtection(
                 state, log.map(found -> new MessageScanner(state, found)), this::withCurrentProtection);
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
+    }
+
+    /** Sets the test of whether the named broker group may host the named topic. Until then, each may host any. It must not block. */
+    public void setPeerTopics(BiPredicate<String, String> mayHost) {
+        origins.setPeerTopics(mayHost);
     }
 
     OriginProtection origins() {

@@ -130,7 +130,7 @@ public final class TopicSpaceGate implements WriteGate {
         SendLimits current = sendLimits;
         OriginProtection origins = backlogs.origins();
         Optional<TopicView> origin = topics.topic(originName);
-        if (origins.protectsCopyOf(origin) || current.copies().isHolder(deadLetters)) {
+        if (origins.protectsCopyOf(originName) || current.copies().isHolder(deadLetters)) {
             boolean isPaid = origin.isPresent() && origins.paysFor(origin.get(), deadLetters);
             return current.copyRejectionReason(deadLetters, isPaid).or(() -> ownRejectionReason(deadLetters));
         }

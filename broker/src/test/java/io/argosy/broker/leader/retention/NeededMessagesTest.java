@@ -56,9 +56,6 @@ class NeededMessagesTest extends GatedHistoryFixture {
         Message.Builder copy = Message.newBuilder().setBody(ByteString.copyFrom(new byte[MESSAGE_BYTES - 100]));
         if (topic(holder).name().equals(DEAD_LETTERS)) {
             copy.putUserProperties(DeadLetterProperties.ORIGIN_TOPIC, origin);
-            if (leader.topics.topic(origin).isEmpty()) {
-                copy.putUserProperties(DeadLetterProperties.RETRY_TOPIC, RETRIES);
-            }
         } else {
             var property = ClassicProperty.newBuilder()
                     .setName(RemotingProperties.RETRY_TOPIC)
@@ -219,18 +216,21 @@ class NeededMessagesTest extends GatedHistoryFixture {
         assertThat(backlog(holder).undeletableBytes()).isZero();
     }
 
-    @Test
-    void deadLettersOfAPermanentlyDeletedTopicStayDeletableAfterARestart() {
+    @ParameterizedTest
+    @ValueSource(strings = {DEAD_LETTERS, RETRIES})
+    void copiesOfAPermanentlyDeletedTopicAreProtectedOnlyWhileAPeerMayHostIt(String name) {
         listBrokerGroups(true);
         createTopic("clicks", DELETE_OLDEST);
-        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        int holder = createTopic(name, DELETE_OLDEST);
         storeCopy(holder, "clicks");
 
         leader.commit(new DeleteTopic(now(), "clicks", 0));
         restart();
 
-        assertThat(leader.topics.softDeletedTopics()).isEmpty();
-        assertThat(backlog(holder).undeletableBytes()).isZero();
+        TopicBacklogs backlogs = newBacklogs();
+        assertThat(backlogs.backlogOf(topic(holder)).undeletableBytes()).isPositive();
+        backlogs.setPeerTopics((peer, topic) -> topic.equals("other"));
+        assertThat(backlogs.backlogOf(topic(holder)).undeletableBytes()).isZero();
     }
 
     @Test
