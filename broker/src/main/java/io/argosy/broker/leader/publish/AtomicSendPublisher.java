@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
@@ -224,20 +225,30 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             var release = new ConditionalEnqueue(now, new ConditionalEnqueue.AtomicSend(places, leases), batch.build());
             proposer.propose(release, AtomicSendResult.class, outcome -> {
                 if (outcome instanceof Outcome.Done<AtomicSendResult> done) {
-                    onCommitted(done.result(), bytes, settled);
+                    onCommitted(done.result(), settled);
                 } else {
                     outcome.failRequest(completion);
                 }
             });
         }
 
-        private void onCommitted(AtomicSendResult placed, int sizeBytes, Runnable settled) {
+        /** Each topic is charged its own bytes, so that a flood rejects the topic that it goes to. */
+        private void respondWithThrottling(Runnable response) {
+            Map<Integer, Integer> bytesByTopicId = new TreeMap<>();
+            messages.forEach(message -> bytesByTopicId.merge(message.topicId, message.length, Integer::sum));
+            AtomicInteger remaining = new AtomicInteger(bytesByTopicId.size());
+            bytesByTopicId.forEach((topicId, bytes) -> resolver.gate().respondWithThrottling(topicId, bytes, () -> {
+                if (remaining.decrementAndGet() == 0) {
+                    response.run();
+                }
+            }));
+        }
+
+        private void onCommitted(AtomicSendResult placed, Runnable settled) {
             switch (placed.outcome()) {
                 case DONE -> {
                     settled.run();
-                    resolver.gate()
-                            .respondWithThrottling(
-                                    messages.get(0).topicId, sizeBytes, () -> onStored(placed.locations()));
+                    respondWithThrottling(() -> onStored(placed.locations()));
                 }
                 case NO_CAUSE ->
                     completion.reject(

@@ -1,7 +1,6 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
-import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
@@ -21,6 +20,7 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ConsumeLoopThread;
 import io.argosy.broker.leader.publish.AtomicSendPublisher;
+import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
@@ -55,6 +55,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -134,6 +135,7 @@ class ConsumingOnTheStateMachineTest {
 
         assertOk(done.getStatus());
         assertThat(done.getPlacesList()).extracting(StoredPlace::getOffset).containsExactly(0L, 0L, 1L);
+        assertThat(replica.throttledTopics).startsWith("bills", "parcels");
         assertThat(repeated).isEqualTo(done);
         assertThat(late.getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(replica.storedCount("bills")).isEqualTo(2);
@@ -166,6 +168,7 @@ class ConsumingOnTheStateMachineTest {
         private final ConsumerGroupTable groupTable;
         private final ConsumeService consumeService;
         private final View view;
+        private final List<String> throttledTopics = new CopyOnWriteArrayList<>();
 
         Replica(InMemoryStateStore store, List<LogEntry> log) {
             this.store = store;
@@ -251,8 +254,20 @@ class ConsumingOnTheStateMachineTest {
                             .setReceiptHandle(handle))
                     .build();
             CommandProposer proposer = new CommandProposer(raft, state.machine()::result);
+            WriteGate gate = new WriteGate() {
+                @Override
+                public Optional<String> rejectionReason() {
+                    return Optional.empty();
+                }
+
+                @Override
+                public void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
+                    throttledTopics.add(state.topics().nameOf(topicId));
+                    response.run();
+                }
+            };
             var resolver = LeaderFixture.topicResolver(
-                    proposer, state, TopicCatalog.AutoCreate.DEFAULT, OPEN_WRITE_GATE, InstantSource.system());
+                    proposer, state, TopicCatalog.AutoCreate.DEFAULT, gate, InstantSource.system());
             AtomicSendPublisher call = new AtomicSendPublisher(
                     proposer, resolver, state.features(), consumeService.ackClaimer(), InstantSource.system());
             Sink sink = new Sink();
