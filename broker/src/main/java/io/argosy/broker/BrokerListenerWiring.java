@@ -115,13 +115,13 @@ final class BrokerListenerWiring {
         BrokerMetrics metrics = replica.metrics;
         TopicTable topics = state.topics();
         LeadershipTracker leadership = leading.leadership();
-        leading.clients().addSimpleConsumerSubscriptionListener((group, read) -> {
+        leading.clients().addSimpleConsumerSubscriptionListener((user, group, read) -> {
             // Called when a RocketMQ SimpleConsumer connects. Such a consumer polls the cluster's broker groups (Raft
             // groups) one at a time, so its first poll may reach this broker group late. Record its start offsets now,
             // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
             // one broker group.
             if (!replica.otherGroupRoutes.groups().isEmpty()) {
-                leading.consumeService().startOffsets().storeStartOffsets(group, read);
+                leading.consumeService().startOffsets().storeStartOffsets(user, group, read);
             }
         });
         otherBrokerGroupConnections = lifecycle.add(

@@ -11,6 +11,8 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange.PullCommitted;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.ResourceNames;
 import java.util.HashSet;
 import java.util.List;
@@ -123,7 +125,10 @@ public final class StartOffsetResolver {
      * <p>A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time, so its first poll may arrive here
      * late. Without this call, it would miss the messages that were stored, or deleted as read, before that poll.
      */
-    public void storeStartOffsets(String group, Set<String> topics) {
+    public void storeStartOffsets(String user, String group, Set<String> topics) {
+        if (ResourceNames.isToolConsumerGroup(group)) {
+            return;
+        }
         boolean startsAtLatest = shared.deliverySettings().startsAtLatest(group);
         for (String name : topics) {
             shared.dependencies()
@@ -132,6 +137,7 @@ public final class StartOffsetResolver {
                     .filter(topic -> startsAtLatest || topic.rejectsWhenFull())
                     .filter(topic -> !shared.dependencies().groupTable().hasPosition(group, topic.topicId())
                             && shared.groups().verdict(ConsumerKind.LEASE, group, name) == Verdict.ADMIT)
+                    .filter(topic -> fitsQuota(user, group))
                     .ifPresent(topic -> {
                         shared.enableAppendNotifications();
                         shared.term()
@@ -141,5 +147,13 @@ public final class StartOffsetResolver {
                                         () -> {});
                     });
         }
+    }
+
+    /** Storing the offsets creates the consumer group. The consumer gets the error with its first receive. */
+    private boolean fitsQuota(String user, String group) {
+        return shared.dependencies()
+                .topicAccess()
+                .reserveQuota(() -> new AuthenticationResult(user, ""), Resource.GROUP, group)
+                .isEmpty();
     }
 }

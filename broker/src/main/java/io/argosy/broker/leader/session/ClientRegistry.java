@@ -32,7 +32,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -97,8 +96,14 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** The clients that have closed at this replica since it last reported its clients to the leader. */
     private final ConcurrentLinkedQueue<String> departedSinceLastReport = new ConcurrentLinkedQueue<>();
 
+    /** Gets the topics to which a client of a user has subscribed. */
+    @FunctionalInterface
+    public interface SubscriptionListener {
+        void onSubscribed(String user, String group, Set<String> topics);
+    }
+
     private final List<Consumer<String>> departureListeners = new CopyOnWriteArrayList<>();
-    private final List<BiConsumer<String, Set<String>>> subscribedListeners = new CopyOnWriteArrayList<>();
+    private final List<SubscriptionListener> subscribedListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> disconnectedListeners = new CopyOnWriteArrayList<>();
     /** The clients whose last connection has ended, until they reconnect or count as gone. */
     private final Set<String> disconnectedClients = ConcurrentHashMap.newKeySet();
@@ -324,7 +329,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             subscriptions.forEach(subscription -> wanted.put(
                     subscription.topic(),
                     new RawFilterExpression(subscription.isSqlFilter(), subscription.expression())));
-            setTopics(client, topicListInterner.acquire(ClientKey.user(clientId), wanted), true);
+            String user = ClientKey.user(clientId);
+            setSubscriptions(user, client, topicListInterner.acquire(user, wanted));
+        }
+    }
+
+    private void setSubscriptions(String user, TrackedClient client, Optional<TopicList> list) {
+        setTopics(client, list, true);
+        if (list.isPresent() && client.type == ClientKind.SIMPLE_CONSUMER) {
+            Set<String> topics = list.get().filters().keySet();
+            subscribedListeners.forEach(listener -> listener.onSubscribed(user, client.group, topics));
         }
     }
 
@@ -343,17 +357,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             }
         }
         unused.ifPresent(topicListInterner::release);
-        if (reads && client.type == ClientKind.SIMPLE_CONSUMER) {
-            list.ifPresent(topics -> subscribedListeners.forEach(
-                    listener -> listener.accept(client.group, topics.filters().keySet())));
-        }
     }
 
     /**
      * Adds a listener that is told when a RocketMQ SimpleConsumer announces its subscriptions to any replica. It
-     * receives the consumer group and the topics, on a network thread.
+     * runs on a network thread.
      */
-    public void addSimpleConsumerSubscriptionListener(BiConsumer<String, Set<String>> listener) {
+    public void addSimpleConsumerSubscriptionListener(SubscriptionListener listener) {
         subscribedListeners.add(listener);
     }
 
@@ -837,7 +847,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();
-            setTopics(client, acquireSubscribedTopics(ClientKey.user(key), sighting), true);
+            String user = ClientKey.user(key);
+            setSubscriptions(user, client, acquireSubscribedTopics(user, sighting));
             if (sighting.getReplicaId() != 0) {
                 client.replica = sighting.getReplicaId();
                 client.library = new ClientLibraryInfo(

@@ -357,7 +357,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         createTopic(TopicType.NORMAL);
         configureGroup(StartPosition.LATEST, 0);
         filters = tagFilters("a");
-        consumeService.startOffsets().storeStartOffsets("g", Set.of("orders"));
+        consumeService.startOffsets().storeStartOffsets("", "g", Set.of("orders"));
         advanceTime(1);
         failOver();
 

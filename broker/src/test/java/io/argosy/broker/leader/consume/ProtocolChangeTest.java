@@ -99,7 +99,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         stabilize(kafka);
         kafka.leave();
 
-        consumeService.startOffsets().storeStartOffsets("g", Set.of("orders"));
+        consumeService.startOffsets().storeStartOffsets("", "g", Set.of("orders"));
         advanceTime(1);
         publish(2);
 
@@ -119,9 +119,11 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
                 Optional.empty(),
                 PublishSettings.NONE));
 
-        consumeService.startOffsets().storeStartOffsets("g", Set.of("ledger", "orders"));
+        consumeService.startOffsets().storeStartOffsets("", "g", Set.of("ledger", "orders"));
+        consumeService.startOffsets().storeStartOffsets("", "TOOLS_CONSUMER", Set.of("ledger"));
         advanceTime(1);
 
+        assertThat(leader.groupTable.topicIdsOf("TOOLS_CONSUMER")).isEmpty();
         assertThat(leader.groupTable.topicIdsOf("g")).map(leader.topics::nameOf).containsExactly("ledger");
     }
 
@@ -130,7 +132,7 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(StartPosition.LATEST)));
         stabilize(kafka);
 
-        consumeService.startOffsets().storeStartOffsets("g", Set.of("orders"));
+        consumeService.startOffsets().storeStartOffsets("", "g", Set.of("orders"));
         advanceWithHeartbeats(10, kafka);
 
         assertThat(committed()).isEmpty();
