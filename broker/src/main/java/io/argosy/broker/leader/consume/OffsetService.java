@@ -19,7 +19,6 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,7 +41,7 @@ record OffsetService(
         ConsumeValidator.validateOffset(offset);
         ConsumerKind kind = target.usesRemotingProtocol() ? ConsumerKind.REMOTING : ConsumerKind.PULL;
         shared.groups()
-                .admit(context, kind, queue.group(), List.of(target.queue().topic()));
+                .admitToQueue(context, kind, queue.group(), target.queue().topic(), queue.queueId());
         RecreatedTopicOffsetGuard.ClientPosition reader =
                 offsetGuard.clientPosition(context, topicOf(queue), queue.queueId(), target.usesRemotingProtocol());
         if (reader.isStaleCommit(offset)) {

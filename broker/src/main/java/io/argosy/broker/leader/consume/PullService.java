@@ -126,7 +126,7 @@ final class PullService implements PullByOffsetApi {
                     : Optional.empty();
             if (clientPosition.isPresent()) {
                 ConsumerKind kind = usesRemotingProtocol ? ConsumerKind.REMOTING : ConsumerKind.PULL;
-                shared.groups().admit(context, kind, group, List.of(topic.name()));
+                shared.groups().admitToQueue(context, kind, group, topic.name(), queueId);
             }
             this.messagesMax = Math.max(1, Math.min(request.messagesMax(), ReadLimits.MESSAGES_MAX));
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(

@@ -18,13 +18,16 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.protocol.ClientBehavior;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -99,9 +102,16 @@ public final class ConsumerGroupRegistry {
      * @throws BrokerError if another consumer is rejected, or if the consumer must try again
      */
     public void admit(Caller caller, ConsumerKind kind, String group, Collection<String> topics) {
-        admit(caller, kind, group, topics, (topic, error) -> {
-            throw error;
-        });
+        admit(caller, kind, group, topics, OptionalInt.empty(), ConsumerGroupRegistry::reject);
+    }
+
+    /** Like {@link #admit}, for a request about one queue. Its cost does not grow with the topic's queues. */
+    public void admitToQueue(Caller caller, ConsumerKind kind, String group, String topic, int queueId) {
+        admit(caller, kind, group, List.of(topic), OptionalInt.of(queueId), ConsumerGroupRegistry::reject);
+    }
+
+    private static void reject(String topic, RuntimeException error) {
+        throw error;
     }
 
     /** Like {@link #admit}, but admits a Kafka consumer to as many topics as possible, and returns why it may not read the others. */
@@ -112,6 +122,7 @@ public final class ConsumerGroupRegistry {
                 ConsumerKind.KAFKA,
                 group,
                 topics,
+                OptionalInt.empty(),
                 (topic, error) -> reasons.put(topic, String.valueOf(error.getMessage())));
         return reasons;
     }
@@ -121,6 +132,7 @@ public final class ConsumerGroupRegistry {
             ConsumerKind kind,
             String group,
             Collection<String> topics,
+            OptionalInt queueId,
             BiConsumer<String, RuntimeException> onRejected) {
         Readers readers = new Readers(group);
         boolean takesIdleTopic = false;
@@ -133,7 +145,7 @@ public final class ConsumerGroupRegistry {
                 Optional<StartOffset> gapEnd = topicAccess
                         .topics()
                         .topic(topic)
-                        .flatMap(found -> groupTable.findUnreadBetweenGaps(group, found.topicId()));
+                        .flatMap(found -> groupTable.findUnreadBetweenGaps(group, found.topicId(), queueId));
                 if (gapEnd.isPresent()) {
                     onRejected.accept(topic, gapRejection(caller, kind, group, topic, gapEnd.get()));
                 }
@@ -159,8 +171,11 @@ public final class ConsumerGroupRegistry {
                 "consumer group " + group + " has unacknowledged messages in queue " + gapEnd.queueId() + " of topic "
                         + topic
                         + " that a consumer by offset would skip, because a full storage has deleted acknowledged messages"
-                        + " behind them: stop this consumer, and let a push or simple consumer finish them, or skip them with"
-                        + " 'argosy group seek' to offset " + gapEnd.offset();
+                        + " behind them: stop this consumer, and let a push or simple consumer finish them, or skip them in this"
+                        + " broker group with "
+                        + ShellQuoting.inSentence("argosy group seek --queue " + gapEnd.queueId() + " --to-offset "
+                                + gapEnd.offset() + " " + ShellQuoting.quoteLastArgument(group) + " "
+                                + ShellQuoting.quote(topic));
         if (kind == ConsumerKind.KAFKA) {
             return new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, reason);
         }

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -443,15 +444,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /**
      * Returns a queue in which the consumer group has leased messages, and has unread ones that are not counted as lost before the
      * {@linkplain QueueOffsetRanges#contiguousStart contiguous start}, with that offset. A reader by offset would skip them.
+     *
+     * @param onlyQueueId empty to search all queues of the topic
      */
-    public Optional<DeleteBefore.StartOffset> findUnreadBetweenGaps(String name, int topicId) {
+    public Optional<DeleteBefore.StartOffset> findUnreadBetweenGaps(String name, int topicId, OptionalInt onlyQueueId) {
         if (!offsetRanges.hadAcknowledgedGaps(topicId)) {
             return Optional.empty();
         }
         synchronized (this) {
-            for (AppliedQueue queue : queuesOf(name, topicId).values()) {
-                if (hasUnreadBetweenGaps(queue)) {
-                    int queueId = queue.key.queueId();
+            Map<Integer, AppliedQueue> queues = queuesOf(name, topicId);
+            for (int queueId : onlyQueueId.isPresent() ? Set.of(onlyQueueId.getAsInt()) : queues.keySet()) {
+                AppliedQueue queue = queues.get(queueId);
+                if (queue != null
+                        && queue.progress.followsLeases()
+                        && deletionCounts.hasUncountedBeforeContiguousStart(queue.key, queue.progress)) {
                     return Optional.of(new DeleteBefore.StartOffset(
                             topicId, queueId, offsetRanges.contiguousStart(topicId, queueId)));
                 }
@@ -460,25 +466,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    private boolean hasUnreadBetweenGaps(AppliedQueue queue) {
-        return queue.progress.followsLeases()
-                && deletionCounts.hasUncountedBeforeContiguousStart(queue.key, queue.progress);
-    }
-
     /**
-     * Returns the lowest offset to which the consumer group may be reset. Only consumers that lease messages can read between gaps, and
-     * a reset must never pass an unread message there.
+     * Returns the lowest offset to which the consumer group may be reset. Its next consumers may read by offset, so that is after the
+     * last gap, unless the reset would then pass an unread message.
      */
     public long earliestResetOffset(GroupQueueKey key) {
-        boolean hasOffsetReaders = readByOffset.test(key.group(), key.topicId());
-        boolean readsBetweenGaps;
-        synchronized (this) {
-            AppliedQueue queue = findQueue(key).orElse(null);
-            readsBetweenGaps = queue != null
-                    && queue.progress.followsLeases()
-                    && (!hasOffsetReaders || hasUnreadBetweenGaps(queue));
-        }
-        return readsBetweenGaps
+        return findUnreadBetweenGaps(key.group(), key.topicId(), OptionalInt.of(key.queueId()))
+                        .isPresent()
                 ? offsetRanges.minOffset(key.topicId(), key.queueId())
                 : offsetRanges.contiguousStart(key.topicId(), key.queueId());
     }
@@ -1230,15 +1224,24 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (read.size() == 0) {
             return read;
         }
-        for (FirstUnreadOffset unread : firstUnreadOffsets(slowest.topicId())) {
+        for (FirstUnreadOffset unread : firstUnreadOffsetsInQueue(slowest.topicId(), slowest.queueId())) {
             // A consumer by offset reads again what earlier consumers of its consumer group have acknowledged.
-            if (unread.queueId() == slowest.queueId()
-                    && !isIgnored.test(unread.group())
-                    && readByOffset.test(unread.group(), slowest.topicId())) {
+            if (!isIgnored.test(unread.group()) && readByOffset.test(unread.group(), slowest.topicId())) {
                 read.removeFrom(unread.offset());
             }
         }
         return read;
+    }
+
+    private synchronized List<FirstUnreadOffset> firstUnreadOffsetsInQueue(int topicId, int queueId) {
+        List<FirstUnreadOffset> unread = new ArrayList<>();
+        for (String name : deletionCounts.consumerGroupsOf(topicId)) {
+            AppliedQueue queue = queuesOf(name, topicId).get(queueId);
+            if (queue != null) {
+                unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset()));
+            }
+        }
+        return unread;
     }
 
     private synchronized OffsetSet acknowledgedByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {

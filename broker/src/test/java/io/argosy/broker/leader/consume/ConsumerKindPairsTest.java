@@ -102,18 +102,19 @@ final class ConsumerKindPairsTest extends ConsumerProtocolFixture {
     @EnumSource(names = {"CLASSIC", "KIP_848", "REMOTING", "PULL"})
     void consumerByOffsetIsRejectedWhileItWouldSkipUnacknowledgedMessagesBetweenGaps(Kind kind) {
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-        publish(0, 3);
-        var queue = new GroupQueueKey("g", topicId, 0);
+        publish(QUEUE.queueId(), 3);
+        var queue = new GroupQueueKey("g", topicId, QUEUE.queueId());
         commit(queue, new ProgressChange.Opened(0));
         commit(queue, new ProgressChange.Acked(1, 1));
-        var gapEnd = new DeleteBefore.StartOffset(topicId, 0, 2);
+        var gapEnd = new DeleteBefore.StartOffset(topicId, QUEUE.queueId(), 2);
         leader.commit(new DeleteBefore(1, List.of(gapEnd), DeleteBefore.Cause.ACKNOWLEDGED));
 
         assertThat(read(kind)).isEqualTo(Result.REJECTED);
         assertThatNoException().isThrownBy(() -> admit(ConsumerKind.LEASE));
 
         commit(queue, new ProgressChange.OffsetReset(0, 1));
-        assertThatThrownBy(() -> admit(ConsumerKind.REMOTING)).hasMessageContaining("would skip");
+        assertThatThrownBy(() -> admit(ConsumerKind.REMOTING))
+                .hasMessageContaining("argosy group seek --queue " + QUEUE.queueId() + " --to-offset 2 g orders");
 
         commit(queue, new ProgressChange.Acked(0, 2));
         assertThatNoException().isThrownBy(() -> admit(ConsumerKind.REMOTING));

@@ -218,18 +218,16 @@ class FinishedMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
-    void onlyAConsumerGroupThatLeasesMessagesIsResetToBeforeTheGaps() {
+    void onlyAConsumerGroupWithUnreadMessagesBetweenTheGapsIsResetToBeforeThem() {
         int jobs = topicWithFailingMessage(REFUSE);
         sendAcknowledged("workers", jobs, 500);
         long start = Bounds.of(leader.queues, jobs, 0).minOffset();
         change("kafka", jobs, new ProgressChange.PullCommitted(0));
         acknowledge("switched", jobs, 0, 501);
-        leader.groupTable.setReadByOffset((group, topicId) -> !group.equals("leasing"));
-        acknowledge("leasing", jobs, 0, 501);
 
-        assertThat(List.of("new", "kafka", "switched", "leasing", "workers"))
+        assertThat(List.of("new", "kafka", "switched", "workers"))
                 .map(group -> leader.groupTable.earliestResetOffset(new GroupQueueKey(group, jobs, 0)))
-                .containsExactly(start, start, start, 0L, 0L);
+                .containsExactly(start, start, start, 0L);
     }
 
     @Test
