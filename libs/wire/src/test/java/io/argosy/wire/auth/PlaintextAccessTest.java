@@ -188,7 +188,7 @@ class PlaintextAccessTest {
     private InetSocketAddress start(ClusterSecret secret, Optional<PlaintextAccess> access) throws IOException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(new InetSocketAddress(loopback, 0), 1 << 20);
-        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder, access);
+        new PeerAuthenticator(secret, new SecureRandom(), () -> 0).enableTlsAndAuthentication(builder, access);
         Server server = builder.addService(new PrincipalEcho()).build().start();
         servers.add(server);
         return new InetSocketAddress(loopback, server.getPort());
