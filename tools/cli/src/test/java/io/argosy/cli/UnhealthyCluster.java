@@ -365,6 +365,8 @@ public final class UnhealthyCluster implements AutoCloseable {
         gauges.add(gauge("argosy_log_capacity_bytes", "", 1000));
         gauges.add(gauge("argosy_log_capacity_low", "", Math.floor(share)));
         gauges.add(gauge("argosy_log_limit_pending_bytes", "", 1000 * Math.floor(share)));
+        gauges.add(gauge("argosy_raft_plaintext_allowed", "", 0));
+        gauges.add(gauge("argosy_raft_plaintext_peers", "", 0));
         gauges.add(gauge("argosy_retention_step", "idle", 1));
         gauges.add(gauge("argosy_retention_obstacle", "disk_space", Math.floor(share)));
         for (String issue : List.of("failed", "overdue", "paused")) {

@@ -66,8 +66,8 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.RESTORED,
                         "Kafka: batches have no leader epoch",
-                        "protocol/kafka/FetchHandler.java",
-                        "batch.writeTo(target, epoch)",
+                        "protocol/kafka/FetchedBatchEncoder.java",
+                        "batch.writeTo(target, leaderEpoch)",
                         "batch.writeTo(target, -1)",
                         106),
                 new Fault(
@@ -990,7 +990,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.PULLED,
                         "a pull leaves out a message after each answer",
-                        "leader/consume/PullService.java",
+                        "leader/consume/PulledQueue.java",
                         ": messages.get(messages.size() - 1).offset() + 1,",
                         ": messages.get(messages.size() - 1).offset() + 2,",
                         1),
