@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A range of an open file, for {@code sendfile}. Its bytes never change, not even after the last {@link #release}, because a
- * socket can still refer to their pages then. Whoever opens it has the first reference. Thread-safe.
+ * socket can still refer to their pages then. The caller that opens it has the first reference. Thread-safe.
  */
 public final class OpenFileRange {
 

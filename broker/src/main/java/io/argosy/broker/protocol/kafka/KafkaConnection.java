@@ -98,7 +98,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private boolean closed;
     private int unwrittenResponses;
 
-    /** Those with file regions, which Netty does not count when it decides whether the channel is writable. */
+    /** The responses with file regions, which Netty does not count when it decides whether the channel is writable. */
     private int unwrittenFileResponses;
 
     /** When the connection opened, finished a request, or began to write after a pause. */

@@ -9,7 +9,7 @@ enum Need {
     REPLACED,
     /** Every consumer group has acknowledged it, or its transaction is aborted. */
     FINISHED,
-    /** It is acknowledged, but its topic has a long retention for replays. Across topics, it ranks with {@link #UNREAD}. */
+    /** Acknowledged, but in a topic with a long retention for replays. Across topics, it ranks with {@link #UNREAD}. */
     REPLAYABLE,
     UNREAD,
     /** A lack of space never deletes it. */

@@ -60,7 +60,7 @@ public final class RetentionChecker {
         boolean rejectsWhenFull;
         boolean retainsForever;
         boolean keepsForReplays;
-        /** It is the dead-letter queue of a topic with undeletable messages. */
+        /** Whether this is the dead-letter queue of a topic with undeletable messages. */
         boolean hasProtectedDeadLetters;
 
         long queueBytesMax = Long.MAX_VALUE;

@@ -112,9 +112,9 @@ class PlaintextAccessTest {
     @Test
     void callerRejectsAServerWithAnotherSecretOrName() throws IOException {
         InetSocketAddress server = start(SECRET, ACCESS);
-        PeerProver stranger = prover(ClusterSecret.of("a wrong secret, long enough".getBytes(UTF_8)));
+        PeerProver nonMember = prover(ClusterSecret.of("a wrong secret, long enough".getBytes(UTF_8)));
 
-        assertThatThrownBy(stranger.authenticatePlaintext(plaintextChannel(server), "g1/1")::join)
+        assertThatThrownBy(nonMember.authenticatePlaintext(plaintextChannel(server), "g1/1")::join)
                 .hasMessageContaining("UNAUTHENTICATED");
         assertThatThrownBy(prover(SECRET).authenticatePlaintext(plaintextChannel(server), "g1/3")::join)
                 .hasMessageContaining("UNAUTHENTICATED");
