@@ -211,7 +211,9 @@ public final class ConsumerGroupAdmin {
                 .filter(topic -> offsets.size() < topic.queueCount())
                 .isPresent();
         offsets.forEach((queueId, offset) -> {
-            OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
+            var queue = new GroupQueueKey(key.group(), key.topicId(), queueId);
+            var plan = new OffsetResetPlan(
+                    move, offset, handlesFrom, context.groupTable().keptEndOffsetOfReset(queue, offset));
             QueueProgress known = before.get(queueId);
             List<ProgressChange> changes;
             if ((known == null || known.resumeOffset().isEmpty()) && !received) {
@@ -221,8 +223,7 @@ public final class ConsumerGroupAdmin {
             } else {
                 changes = List.of(plan.toSingleChange());
             }
-            changes.forEach(change ->
-                    replicator.enqueueUrgently(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
+            changes.forEach(change -> replicator.enqueueUrgently(queue, change));
         });
         replicator.onCommit(sought -> {
             callback.accept(sought);

@@ -27,8 +27,9 @@ import java.util.TreeMap;
  *
  * @param lowestValidReceiptHandleNonce the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
  *     rejected
+ * @param keptEndOffset see {@link ProgressChange.OffsetReset}
  */
-record OffsetResetPlan(ResetMode mode, long offset, long lowestValidReceiptHandleNonce) {
+record OffsetResetPlan(ResetMode mode, long offset, long lowestValidReceiptHandleNonce, long keptEndOffset) {
 
     /** Limits the skipped messages that stay leased, because their leases must fit in the reset's log entry. */
     static final int SKIPPED_LEASES_MAX = 8192;
@@ -59,7 +60,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long lowestValidReceiptHandl
 
     private ProgressChange changeToOffset(long base) {
         return mode == SEEK
-                ? new ProgressChange.OffsetReset(base, lowestValidReceiptHandleNonce)
+                ? new ProgressChange.OffsetReset(base, lowestValidReceiptHandleNonce, keptEndOffset)
                 : new ProgressChange.Skipped(base);
     }
 

@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.history.GapWriter;
 import io.argosy.broker.leader.history.HistoryJob;
 import io.argosy.broker.leader.history.JobSteps;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,16 +31,17 @@ final class FinishedMessageRemover {
 
     private final ReplicatedState state;
     private final SpaceMonitor space;
-    private final TopicTruncator truncator;
+    private final DeletionCommands deletions;
     private final HistoryJob job;
     private final JobSteps steps;
     private final InstantSource clock;
     private long failedMillis = Long.MIN_VALUE / 2;
 
-    FinishedMessageRemover(LogRetention.Dependencies dependencies, HistoryJob job, JobSteps steps) {
+    FinishedMessageRemover(
+            LogRetention.Dependencies dependencies, HistoryJob job, DeletionCommands deletions, JobSteps steps) {
         this.state = dependencies.state();
         this.space = dependencies.space();
-        this.truncator = new TopicTruncator(dependencies.proposer(), dependencies.clock());
+        this.deletions = deletions;
         this.job = job;
         this.steps = steps;
         this.clock = dependencies.clock();
@@ -69,7 +68,9 @@ final class FinishedMessageRemover {
             return CompletableFuture.completedFuture(false);
         }
         requireStillFinished(backlog);
-        return announce(contiguousOffsets(topic, finished, endOffsets))
+        // Readers by offset must get their error before the gaps exist.
+        return deletions
+                .propose(contiguousOffsets(topic, finished, endOffsets), DeleteBefore.Cause.ACKNOWLEDGED)
                 .thenCompose(done -> writer.run(job, () -> requireStillFinished(backlog)))
                 .thenApply(done -> true);
     }
@@ -86,15 +87,6 @@ final class FinishedMessageRemover {
             }
         });
         return offsets;
-    }
-
-    /** Readers by offset must get their error before the gaps exist. */
-    private CompletableFuture<?> announce(List<StartOffset> offsets) {
-        if (offsets.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return steps.awaitOutcome((Consumer<Outcome<Object>> listener) ->
-                truncator.deleteBefore(offsets, DeleteBefore.Cause.ACKNOWLEDGED, listener));
     }
 
     /** An offset reset, a new consumer group or a changed setting can make the messages needed again. */

@@ -2,7 +2,6 @@ package io.argosy.broker.leader.retention;
 
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
-import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.history.HistoryJob;
 import io.argosy.broker.leader.history.JobSteps;
@@ -33,7 +32,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +53,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private final RangeSelector selector;
     private final HistoryJob job;
     private final Compactor compactor;
+    private final DeletionCommands deletions;
     private final FinishedMessageRemover remover;
 
     /** The files that a rewrite would not shrink, by ID, with their retained bytes at that time. */
@@ -85,7 +84,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
         this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
-        this.remover = new FinishedMessageRemover(dependencies, job, steps);
+        this.deletions = new DeletionCommands(state, steps, dependencies.clock());
+        this.remover = new FinishedMessageRemover(dependencies, job, deletions, steps);
         this.compactor = new Compactor(new Compactor.Dependencies(state, job, steps, dependencies.clock()));
     }
 
@@ -318,9 +318,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
                                     .isEmpty())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
-                    return steps.awaitOutcome((Consumer<Outcome<Object>> listener) -> new TopicTruncator(
-                                    dependencies.proposer(), dependencies.clock())
-                            .deleteBefore(offsets, cause, listener));
+                    return deletions.propose(offsets, cause);
                 })
                 .thenRun(() -> measure(check));
     }

@@ -148,10 +148,7 @@ record StartOffsetPlanner(QueueIndex queues) {
                 : 0;
         return beyond >= movedBytes || beyond <= 0
                 ? beyond
-                : queues.history()
-                        .extentReaching(topicId, queueId, movedBytes - beyond)
-                        .map(extent -> extent.queueBytesBefore() - 1)
-                        .orElse(-1L);
+                : queues.history().positionKeeping(topicId, queueId, movedBytes - beyond);
     }
 
     /** Decides which messages of a queue are retained. A range is retained as a whole if its last message is. */

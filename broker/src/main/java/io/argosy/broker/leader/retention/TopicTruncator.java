@@ -24,20 +24,19 @@ public record TopicTruncator(CommandProposer proposer, InstantSource clock) {
                                 .map(queue ->
                                         new DeleteBefore.StartOffset(topic.topicId(), queue.getKey(), queue.getValue()))
                                 .toList(),
-                DeleteBefore.Cause.TRUNCATION,
                 listener);
     }
 
     /** Proposes one command at a time, so that sends are applied in between. */
-    void deleteBefore(
-            List<DeleteBefore.StartOffset> offsets, DeleteBefore.Cause cause, Consumer<Outcome<Object>> listener) {
+    private void deleteBefore(List<DeleteBefore.StartOffset> offsets, Consumer<Outcome<Object>> listener) {
         int count = Math.min(offsets.size(), DeleteBefore.OFFSETS_MAX);
-        proposer.propose(new DeleteBefore(clock.millis(), offsets.subList(0, count), cause), outcome -> {
-            if (outcome.isDone() && count < offsets.size()) {
-                deleteBefore(offsets.subList(count, offsets.size()), cause, listener);
-            } else {
-                listener.accept(outcome);
-            }
-        });
+        proposer.propose(
+                new DeleteBefore(clock.millis(), offsets.subList(0, count), DeleteBefore.Cause.TRUNCATION), outcome -> {
+                    if (outcome.isDone() && count < offsets.size()) {
+                        deleteBefore(offsets.subList(count, offsets.size()), listener);
+                    } else {
+                        listener.accept(outcome);
+                    }
+                });
     }
 }

@@ -399,9 +399,10 @@ final class MessageEventCollector {
             leases.remove(reader);
             if (reset.baseOffset() > offset) {
                 onSkipped(entry, reader);
-            } else if (lastEventType(entry, reader)
-                    .filter(step -> step != EventType.WENT_BACK)
-                    .isPresent()) {
+            } else if (offset >= reset.keptEndOffset()
+                    && lastEventType(entry, reader)
+                            .filter(step -> step != EventType.WENT_BACK)
+                            .isPresent()) {
                 add(entry, EventType.WENT_BACK, position, reader.group);
             }
         } else if (change instanceof ProgressChange.Skipped skipped) {

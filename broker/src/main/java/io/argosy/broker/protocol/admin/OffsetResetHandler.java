@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.consume.ConsumerGroupAdmin.ResetMode;
+import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -107,10 +108,8 @@ record OffsetResetHandler(AdminDependencies dependencies) {
 
     private SoughtQueue queueResetResult(
             SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
-        long min = dependencies
-                .state()
-                .consumerGroups()
-                .earliestResetOffset(new GroupQueueKey(request.getGroup(), topic.topicId(), queueId));
+        var queue = new GroupQueueKey(request.getGroup(), topic.topicId(), queueId);
+        long min = dependencies.state().consumerGroups().earliestResetOffset(queue);
         long max = dependencies.state().queues().stableOffset(topic.topicId(), queueId);
         long from = Math.max(min, progress.map(QueueView::baseOffset).orElse(min));
         long wanted = switch (request.getToCase()) {
@@ -132,12 +131,24 @@ record OffsetResetHandler(AdminDependencies dependencies) {
                         .settings(request.getGroup())
                         .startsAtTheEnd();
         long unread = atEnd ? 0 : progress.map(QueueView::unreadCount).orElse(max - min);
+        long unreadAfter = max - to - countKeptAcknowledgements(queue, to);
         return SoughtQueue.newBuilder()
                 .setQueueId(queueId)
                 .setFromOffset(from)
                 .setToOffset(to)
-                .setAgain(Math.max(0, max - to - unread))
-                .setSkipped(to > from ? Math.max(0, unread - (max - to)) : 0)
+                .setAgain(Math.max(0, unreadAfter - unread))
+                .setSkipped(to > from ? Math.max(0, unread - unreadAfter) : 0)
                 .build();
+    }
+
+    private long countKeptAcknowledgements(GroupQueueKey queue, long offset) {
+        ConsumerGroupTable groups = dependencies.state().consumerGroups();
+        long end = groups.keptEndOffsetOfReset(queue, offset);
+        if (end == 0) {
+            return 0;
+        }
+        return groups.copyProgress(queue)
+                .map(progress -> end - offset - progress.countUnacked(offset, end))
+                .orElse(0L);
     }
 }

@@ -62,6 +62,12 @@ public final class AckedOffsets {
         }
     }
 
+    /** Marks all offsets from the given one on as unacknowledged. */
+    void removeFrom(long offset) {
+        ackedAboveBaseOffset.removeFrom(offset);
+        baseOffset = Math.min(baseOffset, offset);
+    }
+
     /** Returns the lowest unacknowledged offset at or above the given one. */
     long nextUnacked(long from) {
         return ackedAboveBaseOffset.nextMissing(Math.max(from, baseOffset));

@@ -30,7 +30,7 @@ public record CommittedOffset(long offset, String metadata, int epoch) implement
         }
         progress.commitPullOffset(offset);
         if (offset < progress.baseOffset()) {
-            progress.seek(offset, 0);
+            progress.seek(offset, 0, 0);
         } else if (progress.hasStartOffset()) {
             progress.advanceBaseOffset(offset);
         }

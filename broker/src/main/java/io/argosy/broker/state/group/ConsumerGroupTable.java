@@ -41,6 +41,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -467,14 +468,26 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns the lowest offset to which the consumer group may be reset. Its next consumers may read by offset, so that is after the
-     * last gap, unless the reset would then pass an unread message.
+     * Returns the lowest offset to which the consumer group may be reset. The read messages before the last gap count as deleted, so only
+     * an unread one can precede it.
      */
     public long earliestResetOffset(GroupQueueKey key) {
+        if (!hasUnreadBetweenGaps(key)) {
+            return offsetRanges.contiguousStart(key.topicId(), key.queueId());
+        }
+        long minOffset = offsetRanges.minOffset(key.topicId(), key.queueId());
+        return nextUnacked(key, minOffset);
+    }
+
+    /** Returns the offset below which a reset to the given offset must keep the acknowledgements; 0 if it discards all. */
+    public long keptEndOffsetOfReset(GroupQueueKey key, long offset) {
+        long end = hasUnreadBetweenGaps(key) ? offsetRanges.contiguousStart(key.topicId(), key.queueId()) : 0;
+        return offset < end ? end : 0;
+    }
+
+    private boolean hasUnreadBetweenGaps(GroupQueueKey key) {
         return findUnreadBetweenGaps(key.group(), key.topicId(), OptionalInt.of(key.queueId()))
-                        .isPresent()
-                ? offsetRanges.minOffset(key.topicId(), key.queueId())
-                : offsetRanges.contiguousStart(key.topicId(), key.queueId());
+                .isPresent();
     }
 
     /** Returns the sorted IDs of the topics in which the consumer group has progress. */
@@ -873,28 +886,43 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         deletedTopics.clear();
     }
 
-    /** Records the time if a topic's new start offsets pass unread messages. Applier thread only. */
+    /** Updates the counts and times of losses for a topic's new start offsets. Applier thread only. */
     public synchronized void beforeDeletion(int topicId, Map<Integer, Long> offsetsByQueue, DeleteBefore command) {
         if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
             beforeTruncation(topicId, offsetsByQueue);
-        } else if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
-            // A deleted consumer group can be restored, and the start offset does not tell what it has missed.
-            for (Group group : stored().toList()) {
-                Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
-                if (queues != null) {
-                    deletionCounts.countBeforeGaps(
-                            group.stored.groupId(), topicId, queues, offsetsByQueue, command.timestampMillis());
-                }
-            }
-        } else if (featureEnabled.test(Feature.SPACE_CUTS)) {
-            long millis = command.timestampMillis();
+            return;
+        }
+        List<QueueDeletion> deletions = QueueDeletion.of(topicId, offsetsByQueue, command);
+        long millis = command.timestampMillis();
+        if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
+            forEachStoredReader(
+                    topicId,
+                    (groupId, queues) -> deletionCounts.countBeforeGaps(groupId, topicId, queues, deletions, millis));
+            return;
+        }
+        if (featureEnabled.test(Feature.SPACE_CUTS)) {
             // Expiry is the normal end of a message in a topic without consumer groups.
             if (command.cause() == DeleteBefore.Cause.SPACE) {
-                deletionCounts.recordLossOfTopic(topicId, offsetsByQueue, millis);
+                deletionCounts.recordLossOfTopic(topicId, deletions, millis);
             }
             for (String name : deletionCounts.consumerGroupsOf(topicId)) {
                 int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
-                deletionCounts.recordLoss(groupId, topicId, queuesOf(name, topicId), offsetsByQueue, millis);
+                deletionCounts.recordLoss(groupId, topicId, queuesOf(name, topicId), deletions, millis);
+            }
+        }
+        if (!command.gaps().isEmpty()) {
+            deletionCounts.countWithoutGapsOfTopic(topicId, deletions);
+            forEachStoredReader(
+                    topicId, (groupId, queues) -> deletionCounts.countWithoutGaps(groupId, topicId, queues, deletions));
+        }
+    }
+
+    /** Includes the deleted consumer groups, which can be restored. The start offset then does not tell what they have missed. */
+    private void forEachStoredReader(int topicId, BiConsumer<Integer, Map<Integer, AppliedQueue>> action) {
+        for (Group group : stored().toList()) {
+            Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
+            if (queues != null) {
+                action.accept(group.stored.groupId(), queues);
             }
         }
     }

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  *
  * <p>A trim does not touch the counts. A count is a stored number for the offsets below a stored offset, plus the unread
  * messages between that offset and the queue's minimum offset. The second part is added to the first just before a change
- * of the progress would alter it. A truncation is no loss: it moves the stored offset past its messages.
+ * of the progress would alter it. A truncation is no loss: it moves the stored offset past its messages. A deletion that includes
+ * gaps or aborted records is counted at once, without them.
  *
  * <p>From feature level 17 on, a count is stored in {@link Family#META} under {@code deleted-unread}, group id (4 bytes,
  * 0 for the topic), topic id (4) and queue id (4). The value is the offset (8) and the number (8). Below that level, the
@@ -79,8 +80,9 @@ public final class DeletionCounts {
     }
 
     boolean hasUncountedBeforeContiguousStart(StoredQueue queue, QueueProgress progress) {
-        long from = Math.max(get(queue).countedUpToOffset, minOffset(queue));
-        return progress.countUnread(from, offsets.contiguousStart(queue.topicId(), queue.queueId())) > 0;
+        return progress.countUnread(
+                        firstUncountedOffset(queue), offsets.contiguousStart(queue.topicId(), queue.queueId()))
+                > 0;
     }
 
     /** Returns a topic's own count, given the minimum offsets of its queues. */
@@ -194,7 +196,7 @@ public final class DeletionCounts {
     /** Counts the messages that are already deleted, and excludes the others below the offset. */
     void skipTruncated(StoredQueue queue, Optional<QueueProgress> progress, long offset) {
         long minOffset = minOffset(queue);
-        if (offset > Math.max(minOffset, get(queue).countedUpToOffset)) {
+        if (offset > firstUncountedOffset(queue)) {
             put(queue, new Count(offset, deletedUnreadCount(queue, progress.orElse(EMPTY_PROGRESS), minOffset)));
         }
     }
@@ -221,14 +223,12 @@ public final class DeletionCounts {
         }
     }
 
-    /** Stores the time if the new start offsets will raise a count of the consumer group. */
+    /** Stores the time if the new start offsets will raise a count of the consumer group. Call it before {@link #countWithoutGaps}. */
     void recordLoss(
-            int groupId, int topicId, Map<Integer, AppliedQueue> queues, Map<Integer, Long> starts, long millis) {
-        for (Map.Entry<Integer, Long> start : starts.entrySet()) {
-            var queue = new StoredQueue(groupId, topicId, start.getKey());
-            AppliedQueue applied = queues.get(start.getKey());
-            QueueProgress progress = applied == null ? EMPTY_PROGRESS : applied.progress;
-            if (progress.countUnread(Math.max(get(queue).countedUpToOffset, minOffset(queue)), start.getValue()) > 0) {
+            int groupId, int topicId, Map<Integer, AppliedQueue> queues, List<QueueDeletion> deletions, long millis) {
+        for (QueueDeletion deletion : deletions) {
+            var queue = new StoredQueue(groupId, topicId, deletion.queueId());
+            if (deletion.countUnread(progressOf(queues, queue), firstUncountedOffset(queue)) > 0) {
                 lossMillis.put(new GroupTopic(groupId, topicId), millis);
                 writes.put(
                         lossKey(groupId, topicId),
@@ -238,14 +238,47 @@ public final class DeletionCounts {
         }
     }
 
+    /** Counts the deletions that have gaps, which a later count could not tell from messages. */
+    void countWithoutGaps(int groupId, int topicId, Map<Integer, AppliedQueue> queues, List<QueueDeletion> deletions) {
+        for (QueueDeletion deletion : deletions) {
+            if (!deletion.gaps().isEmpty()) {
+                var queue = new StoredQueue(groupId, topicId, deletion.queueId());
+                countNow(queue, progressOf(queues, queue), deletion);
+            }
+        }
+    }
+
+    /** Like {@link #countWithoutGaps}, for the topic's own count. */
+    void countWithoutGapsOfTopic(int topicId, List<QueueDeletion> deletions) {
+        if (!hasConsumerGroup(topicId)) {
+            countWithoutGaps(NO_GROUP, topicId, Map.of(), deletions);
+        }
+    }
+
+    private void countNow(StoredQueue queue, QueueProgress progress, QueueDeletion deletion) {
+        long from = firstUncountedOffset(queue);
+        if (from < deletion.endOffset()) {
+            long count = deletedUnreadCount(queue, progress, from) + deletion.countUnread(progress, from);
+            put(queue, new Count(deletion.endOffset(), count));
+        }
+    }
+
+    private long firstUncountedOffset(StoredQueue queue) {
+        return Math.max(get(queue).countedUpToOffset, minOffset(queue));
+    }
+
+    private static QueueProgress progressOf(Map<Integer, AppliedQueue> queues, StoredQueue queue) {
+        AppliedQueue applied = queues.get(queue.queueId());
+        return applied == null ? EMPTY_PROGRESS : applied.progress;
+    }
+
     /**
      * Returns the lowest retained offset from which a deletion up to {@code end} adds every offset to a consumer group's count; {@code
      * end} if there is none.
      */
     long startOfCountedLoss(StoredQueue queue, Map<Integer, AppliedQueue> queues, long end) {
-        AppliedQueue applied = queues.get(queue.queueId());
-        QueueProgress progress = applied == null ? EMPTY_PROGRESS : applied.progress;
-        long low = Math.max(Math.max(get(queue).countedUpToOffset, minOffset(queue)), progress.firstUnreadOffset());
+        QueueProgress progress = progressOf(queues, queue);
+        long low = Math.max(firstUncountedOffset(queue), progress.firstUnreadOffset());
         long high = end;
         // The first probe ends the search unless messages were acknowledged out of order.
         for (long probe = low; low < high; probe = low + (high - low) / 2) {
@@ -270,22 +303,21 @@ public final class DeletionCounts {
      * groups lose nothing, because their unread messages stay between the gaps.
      */
     void countBeforeGaps(
-            int groupId, int topicId, Map<Integer, AppliedQueue> queues, Map<Integer, Long> ends, long millis) {
-        ends.forEach((queueId, end) -> {
-            var queue = new StoredQueue(groupId, topicId, queueId);
-            AppliedQueue applied = queues.get(queueId);
-            QueueProgress progress = applied == null ? EMPTY_PROGRESS : applied.progress;
-            if (progress.readEndOffset() < end && get(queue).countedUpToOffset < end) {
-                recordLoss(groupId, topicId, queues, Map.of(queueId, end), millis);
-                put(queue, new Count(end, deletedUnreadCount(queue, progress, end)));
+            int groupId, int topicId, Map<Integer, AppliedQueue> queues, List<QueueDeletion> deletions, long millis) {
+        for (QueueDeletion deletion : deletions) {
+            var queue = new StoredQueue(groupId, topicId, deletion.queueId());
+            QueueProgress progress = progressOf(queues, queue);
+            if (progress.readEndOffset() < deletion.endOffset()) {
+                recordLoss(groupId, topicId, queues, List.of(deletion), millis);
+                countNow(queue, progress, deletion);
             }
-        });
+        }
     }
 
     /** Like {@link #recordLoss}, for the topic's own count. */
-    void recordLossOfTopic(int topicId, Map<Integer, Long> starts, long millis) {
+    void recordLossOfTopic(int topicId, List<QueueDeletion> deletions, long millis) {
         if (!hasConsumerGroup(topicId)) {
-            recordLoss(NO_GROUP, topicId, Map.of(), starts, millis);
+            recordLoss(NO_GROUP, topicId, Map.of(), deletions, millis);
         }
     }
 

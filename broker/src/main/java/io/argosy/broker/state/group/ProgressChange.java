@@ -90,11 +90,17 @@ public sealed interface ProgressChange
      *
      * @param minValidReceiptNonce the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
      *     handles of earlier deliveries become invalid
+     * @param keptEndOffset the acknowledgements below this offset stay, because their messages may be gaps; 0 below feature level 23
      */
-    record OffsetReset(long baseOffset, long minValidReceiptNonce) implements ProgressChange {
+    record OffsetReset(long baseOffset, long minValidReceiptNonce, long keptEndOffset) implements ProgressChange {
+
+        public OffsetReset(long baseOffset, long minValidReceiptNonce) {
+            this(baseOffset, minValidReceiptNonce, 0);
+        }
+
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.seek(baseOffset, minValidReceiptNonce);
+            progress.seek(baseOffset, minValidReceiptNonce, keptEndOffset);
         }
     }
 

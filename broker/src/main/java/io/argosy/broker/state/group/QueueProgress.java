@@ -104,7 +104,7 @@ public final class QueueProgress {
         expiredCounts = expiredCounts.plus(more);
     }
 
-    long countUnacked(long from, long end) {
+    public long countUnacked(long from, long end) {
         long first = Math.max(from, baseOffset());
         return Math.max(0, end - first) - acked.count(first, end);
     }
@@ -288,10 +288,15 @@ public final class QueueProgress {
         }
     }
 
-    void seek(long base, long newHandlesFrom) {
-        acked = new AckedOffsets(base);
+    void seek(long base, long newHandlesFrom, long keptEndOffset) {
+        if (keptEndOffset > base) {
+            acked.removeFrom(keptEndOffset);
+            acked.advanceBaseOffset(base);
+        } else {
+            acked = new AckedOffsets(base);
+        }
         leases.clear();
-        nextOffset = base;
+        nextOffset = acked.baseOffset();
         hasStartOffset = hasStartOffset || pullOffset == NO_OFFSET;
         minValidReceiptNonce = Math.max(minValidReceiptNonce, newHandlesFrom);
         pullOffset = pullOffset == NO_OFFSET ? NO_OFFSET : base;

@@ -36,6 +36,7 @@ import java.util.Optional;
  *  10 discarded as expired  as acked; from feature level 18 on
  *  11 Kafka commit          offset, metadata (varint length, UTF-8); from feature level 19 on
  *  12 Kafka commit          as 11, then history epoch; from feature level 21 on
+ *  13 offset reset          as 7, then the offset below which acknowledgements stay; from feature level 23 on
  * </pre>
  *
  * @param groups the consumer group names, including at least those that the changes refer to
@@ -58,6 +59,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
     private static final int OP_DISCARD_EXPIRED = 10;
     private static final int OP_KAFKA_COMMIT = 11;
     private static final int OP_KAFKA_COMMIT_WITH_EPOCH = 12;
+    private static final int OP_RESET_BETWEEN_GAPS = 13;
 
     public UpdateConsumerProgress {
         groups = List.copyOf(groups);
@@ -180,9 +182,12 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 out.write((byte) OP_PULL_COMMIT);
                 out.writeUInt64NoTag(committed.offset());
             } else if (change instanceof ProgressChange.OffsetReset reset) {
-                out.write((byte) OP_RESET);
+                out.write((byte) (reset.keptEndOffset() == 0 ? OP_RESET : OP_RESET_BETWEEN_GAPS));
                 out.writeUInt64NoTag(reset.baseOffset());
                 out.writeFixed64NoTag(reset.minValidReceiptNonce());
+                if (reset.keptEndOffset() != 0) {
+                    out.writeUInt64NoTag(reset.keptEndOffset());
+                }
             } else if (change instanceof ProgressChange.Skipped skipped) {
                 out.write((byte) OP_SKIP);
                 out.writeUInt64NoTag(skipped.offset());
@@ -253,6 +258,8 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 case OP_KAFKA_COMMIT_WITH_EPOCH ->
                     new CommittedOffset(in.readUInt64(), in.readString(), in.readUInt32());
                 case OP_RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
+                case OP_RESET_BETWEEN_GAPS ->
+                    new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64(), in.readUInt64());
                 case OP_SKIP -> new ProgressChange.Skipped(in.readUInt64());
                 default -> throw new IllegalArgumentException("unknown change of progress " + type);
             };

@@ -9,11 +9,21 @@ import java.util.List;
 
 /**
  * The command that raises the start offsets of queues, at most to their end offsets. It never lowers one.
+ *
+ * @param gaps the deleted offsets that have no message or an aborted one, and so are no loss. Only the leader can read them from history
+ *     files. Empty below feature level 23
  */
-public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Cause cause) implements Command {
+public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Cause cause, List<Gap> gaps)
+        implements Command {
 
     /** Bounds the time that applying a command takes. */
     public static final int OFFSETS_MAX = 16_384;
+
+    /** Bounds the size of a command, and the time that applying it takes for each consumer group. */
+    public static final int GAPS_MAX = 1024;
+
+    /** The offsets [from, to) of a queue. */
+    public record Gap(int topicId, int queueId, long from, long to) {}
 
     /** The offset of the first message that a queue keeps. */
     public record StartOffset(int topicId, int queueId, long offset) {}
@@ -44,6 +54,10 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
         this(timestampMillis, offsets, Cause.RETENTION);
     }
 
+    public DeleteBefore(long timestampMillis, List<StartOffset> offsets, Cause cause) {
+        this(timestampMillis, offsets, cause, List.of());
+    }
+
     @Override
     public Kind kind() {
         return Kind.DELETE_BEFORE;
@@ -51,10 +65,22 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (cause == Cause.RETENTION ? 0 : 1))
+        boolean hasCause = cause != Cause.RETENTION || !gaps.isEmpty();
+        int gapBytes = gaps.isEmpty() ? 0 : 4 + 24 * gaps.size();
+        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (hasCause ? 1 : 0) + gapBytes)
                 .putInt(offsets.size());
         offsets.forEach(start -> out.putInt(start.topicId).putInt(start.queueId).putLong(start.offset));
-        return (cause == Cause.RETENTION ? out : out.put(cause.code)).flip();
+        if (hasCause) {
+            out.put(cause.code);
+        }
+        if (!gaps.isEmpty()) {
+            out.putInt(gaps.size());
+            gaps.forEach(gap -> out.putInt(gap.topicId)
+                    .putInt(gap.queueId)
+                    .putLong(gap.from)
+                    .putLong(gap.to));
+        }
+        return out.flip();
     }
 
     public static DeleteBefore decode(ByteBuffer payload) {
@@ -66,6 +92,10 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
                         CommandCodec.getList(in, () -> new StartOffset(in.getInt(), in.getInt(), in.getLong())),
                         in.hasRemaining()
                                 ? EnumCodes.find(Cause.values(), each -> each.code, in.get(), "cause of a deletion")
-                                : Cause.RETENTION));
+                                : Cause.RETENTION,
+                        in.hasRemaining()
+                                ? CommandCodec.getList(
+                                        in, () -> new Gap(in.getInt(), in.getInt(), in.getLong(), in.getLong()))
+                                : List.of()));
     }
 }

@@ -124,19 +124,26 @@ public final class HistoryTable implements CommandApplier {
         return findFirst(topicId, queueId, 0, store::scanBackwards).map(Located::extent);
     }
 
-    /** Returns the oldest of a queue's newest extents whose size in the files reaches a limit; empty if all are smaller. */
-    public Optional<HistoryExtent> extentReaching(int topicId, int queueId, long bytes) {
-        List<HistoryExtent> found = new ArrayList<>(1);
+    /**
+     * Returns the position in a queue after which the files hold at least so many bytes; -1 if they hold fewer. The positions of an extent
+     * include its gaps, so deleting a number of them frees at most that many bytes.
+     */
+    public long positionKeeping(int topicId, int queueId, long bytes) {
+        long[] position = {-1};
         long[] left = {bytes};
         store.scanBackwards(
                 Family.HISTORY,
                 extentKey(topicId, queueId, 0, 0),
                 extentKey(topicId, queueId + 1, 0, 0),
                 liveExtents(visible, located -> {
-                    left[0] -= located.extent.fileBytes();
-                    return left[0] > 0 || !found.add(located.extent);
+                    HistoryExtent extent = located.extent;
+                    left[0] -= extent.fileBytes();
+                    if (left[0] <= 0) {
+                        position[0] = extent.queueBytesBefore() + Math.min(-left[0], extent.logBytes()) - 1;
+                    }
+                    return left[0] > 0;
                 }));
-        return found.stream().findFirst();
+        return position[0];
     }
 
     /** Returns the offset after the queue's last moved message; 0 if no file holds one. */

@@ -278,6 +278,21 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return locator.gaps(topicId, queueId, offset);
     }
 
+    /**
+     * Visits the gaps and aborted ranges within [fromOffset, toOffset) in order, until the visitor returns false. It fails as {@link #locate}
+     * does.
+     */
+    public void visitGaps(int topicId, int queueId, long fromOffset, long toOffset, Predicate<OffsetInterval> visitor) {
+        var aborts = new AbortLookup(this, topicId, queueId);
+        visitRanges(topicId, queueId, fromOffset, toOffset, range -> {
+            if (!range.isGap() && !aborts.isAborted(range)) {
+                return true;
+            }
+            return visitor.test(new OffsetInterval(
+                    Math.max(fromOffset, range.baseOffset()), Math.min(toOffset, range.endOffset())));
+        });
+    }
+
     void visitRemainingRanges(int topicId, int queueId, ContiguousRanges ranges) {
         locator.visitRemainingRanges(topicId, queueId, ranges);
     }

@@ -265,14 +265,14 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         new ProgressChange.Leased(3, 1, lease).applyTo(progress);
 
         List<ProgressChange> changes =
-                new OffsetResetPlan(ResetMode.SEEK, 60_000_000, 2L << 32).changesForFifoQueue(progress, 1_000);
+                new OffsetResetPlan(ResetMode.SEEK, 60_000_000, 2L << 32, 0).changesForFifoQueue(progress, 1_000);
         changes.forEach(change -> change.applyTo(progress));
 
         assertThat(changes).hasSize(3);
         assertThat(progress.baseOffset()).isEqualTo(3);
         assertThat(progress.nextOffset()).isEqualTo(60_000_000);
         assertThat(progress.ackedOffsetsMemoryBytes()).isLessThan(2 << 20);
-        assertThat(new OffsetResetPlan(ResetMode.SEEK, 600_000_000, 2L << 32).changesForFifoQueue(progress, 1_000))
+        assertThat(new OffsetResetPlan(ResetMode.SEEK, 600_000_000, 2L << 32, 0).changesForFifoQueue(progress, 1_000))
                 .containsExactly(new ProgressChange.OffsetReset(600_000_000, 2L << 32));
     }
 }

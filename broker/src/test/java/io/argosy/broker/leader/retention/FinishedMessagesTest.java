@@ -8,12 +8,14 @@ import io.argosy.broker.api.BatchReader.Bounds;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.transaction.TransactionFixture;
@@ -262,6 +264,86 @@ class FinishedMessagesTest extends GatedHistoryFixture {
         assertThat(startOffset(ledger)).isZero();
         assertThat(transactions.values(0)).containsExactly("first", "last");
         assertThat(Bounds.of(leader.queues, payments, 0).minOffset()).isZero();
+    }
+
+    @Test
+    void deletedAbortedRecordsAreNoLoss() {
+        int payments = createTopic("payments", DELETE_OLDEST);
+        transactions.run(true, "read");
+        change("billing", payments, new ProgressChange.PullCommitted(0));
+        change("current", payments, new ProgressChange.PullCommitted(0));
+        transactions.run(true, "unread");
+        change("billing", payments, new ProgressChange.PullCommitted(1));
+        change("current", payments, new ProgressChange.PullCommitted(2));
+        transactions.run(false, "a", "b", "c");
+
+        settleAfter(THREE_DAYS.plusHours(1));
+        restart();
+
+        assertThat(startOffset(payments)).isEqualTo(5);
+        assertThat(List.of("billing", "current")).map(this::lostCount).containsExactly(1L, 0L);
+        assertThat(leader.groupTable.lastLossMillis("billing", payments)).isPositive();
+        assertThat(leader.groupTable.lastLossMillis("current", payments)).isZero();
+    }
+
+    @Test
+    void topicWithoutAConsumerGroupCountsOnlyItsCommittedRecordsInSeveralCommands() {
+        int payments = createTopic("payments", DELETE_OLDEST);
+        int committed = DeleteBefore.GAPS_MAX + 2;
+        for (int i = 0; i < committed; i++) {
+            transactions.run(false, "a");
+            transactions.run(true, "b");
+        }
+
+        settleAfter(THREE_DAYS.plusHours(1));
+
+        assertThat(startOffset(payments)).isEqualTo(2L * committed);
+        assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(payments))
+                .isEqualTo(committed);
+    }
+
+    @Test
+    void deletedGapsAreNoLoss() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        sendAcknowledged("workers", jobs, 500);
+        change("workers", jobs, new ProgressChange.OffsetReset(0, 1));
+        int stored = offsets(jobs).size();
+
+        settleAfter(THREE_DAYS.plusHours(1));
+
+        assertThat(lostCount("workers")).isEqualTo(stored).isLessThan(400);
+    }
+
+    @Test
+    void resetBeforeTheGapsKeepsThemAcknowledged() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        sendAcknowledged("workers", jobs, 500);
+        long start = Bounds.of(leader.queues, jobs, 0).minOffset();
+
+        change("workers", jobs, new ProgressChange.OffsetReset(0, 1, start));
+        restart();
+
+        assertThat(leader.groupTable
+                        .group("workers")
+                        .orElseThrow()
+                        .queues()
+                        .get(0)
+                        .unreadCount())
+                .isEqualTo(1 + 501 - start);
+    }
+
+    @Test
+    void sizeLimitDeletesInsideAnExtentOfATopicWithGaps() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        store(jobs, 99);
+        sendAcknowledged("workers", jobs, 400);
+        int limit = offsets(jobs).size() - 5;
+        var sizeLimit = Optional.of(RetentionSizeLimit.of((long) limit * MESSAGE_BYTES));
+        leader.commit(new ConfigureTopic(now(), "jobs", TopicSettings.NONE.withSizeLimit(sizeLimit)));
+
+        settleAfter(Duration.ofHours(2));
+
+        assertThat(offsets(jobs)).hasSizeBetween(limit - 2, limit + 2);
     }
 
     @Test

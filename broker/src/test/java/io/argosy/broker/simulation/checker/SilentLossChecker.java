@@ -124,9 +124,11 @@ public final class SilentLossChecker {
         }
     }
 
-    /** Includes aborted records, because the counts are differences of offsets (docs/adr/0112). */
+    /** An aborted record is no loss. */
     private List<Message> deletedMessages(String topic) {
-        return needs.topic(topic).messages().stream().filter(Message::isDeleted).toList();
+        return needs.topic(topic).messages().stream()
+                .filter(message -> message.isDeleted() && !message.wasAbortedAt(now.getAsLong()))
+                .toList();
     }
 
     private static void checkCount(String owner, long count, long min, long max) {

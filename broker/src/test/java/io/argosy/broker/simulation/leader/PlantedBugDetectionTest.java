@@ -571,8 +571,8 @@ class PlantedBugDetectionTest {
                         Rule.OFFSET_RESET,
                         "a backward seek goes too far",
                         "state/group/QueueProgress.java",
-                        "acked = new AckedOffsets(base);\n        leases.clear();\n        nextOffset = base;",
-                        "acked = new AckedOffsets(base / 2);\n        leases.clear();\n        nextOffset = base / 2;",
+                        "acked = new AckedOffsets(base);\n        }",
+                        "acked = new AckedOffsets(base / 2);\n        }",
                         2_150_405),
                 new Fault(
                         Rule.PAUSED,

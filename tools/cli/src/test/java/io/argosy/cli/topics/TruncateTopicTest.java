@@ -79,10 +79,18 @@ final class TruncateTopicTest extends ClusterPerClass {
         var offsets = List.of(new DeleteBefore.StartOffset(topicId, 0, 3));
         BrokerInternals.commit(leader, new DeleteBefore(1, offsets, DeleteBefore.Cause.ACKNOWLEDGED));
 
-        runOk("group seek migrated switched --to-earliest");
+        BrokerInternals.commit(
+                leader,
+                new UpdateConsumerProgress(
+                        1, List.of("migrated"), List.of(new QueueChange(queue, new ProgressChange.Acked(3, 1)))));
 
-        assertThat(state.consumerGroups().copyProgress(queue).orElseThrow().baseOffset())
-                .isZero();
+        runOk("group seek migrated switched --to-earliest").assertOutContains("1 message");
+
+        var progress = state.consumerGroups().copyProgress(queue).orElseThrow();
+        assertThat(List.of(0L, 1L, 2L, 3L))
+                .as("the gaps stay acknowledged, so they are neither lag nor a loss")
+                .map(progress::isAcked)
+                .containsExactly(false, true, true, false);
     }
 
     @Test
