@@ -265,6 +265,8 @@ public final class LogRetention {
         }
         if (!status.isLeader() || waitsForSettings()) {
             pacer.setPendingWork(0, 0, Map.of());
+        }
+        if (!status.isLeader()) {
             gate.floods().acceptAllTopics();
         }
         waitingForBackup &= status.isLeader() && shortOfSpace;

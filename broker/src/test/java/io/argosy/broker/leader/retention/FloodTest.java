@@ -2,9 +2,11 @@ package io.argosy.broker.leader.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,6 +84,19 @@ class FloodTest extends HistoryFixture {
         resumeRetention.run();
         settle();
         assertThat(offer(flood, 0)).isTrue();
+    }
+
+    @Test
+    void floodStaysRejectedWhileRetentionWaitsForTheSettingsOfPeers() {
+        var leadership = new FakeLeadership();
+        retention.setSettingsWait(new SettingsCopyWait(() -> List.of("g2"), leadership, () -> 0));
+        leadership.becomeLeader(1, 1);
+
+        floodUntilRejected(0);
+
+        assertThat(rejectionOf(flood).orElseThrow()).startsWith("topic flood");
+        assertThat(offer(quiet, 1000)).isTrue();
+        assertThat(offer(flood, 0)).isFalse();
     }
 
     @Test
