@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -48,10 +49,14 @@ final class BacklogMeter {
      * What the consumer groups of a topic have read.
      *
      * @param acknowledged see {@link FinishedMessageMeter#measure}; empty if finished messages cannot be removed, and so count as unread
+     * @param mostLaggingGroup finds that consumer group, given the first unread offsets by queue ID
      * @param knownFinishedFileBytes the result of a meter that opens files, for one that does not
      */
     record Progress(
-            SlowestOffsets slowest, Optional<IntFunction<OffsetSet>> acknowledged, long knownFinishedFileBytes) {}
+            SlowestOffsets slowest,
+            Optional<IntFunction<OffsetSet>> acknowledged,
+            Function<Map<Integer, Long>, Optional<String>> mostLaggingGroup,
+            long knownFinishedFileBytes) {}
 
     /**
      * Measures the topic. May block on the disk.
@@ -147,6 +152,8 @@ final class BacklogMeter {
                 !sizesKnown,
                 offsets,
                 slowestGroup,
+                slowestGroup.map(
+                        slowestName -> progress.mostLaggingGroup.apply(offsets).orElse(slowestName)),
                 oldestUnreadLogIndex,
                 oldestUnreadMillis,
                 Optional.ofNullable(oldest),

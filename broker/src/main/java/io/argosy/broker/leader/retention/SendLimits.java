@@ -169,7 +169,7 @@ public final class SendLimits {
         Optional<TopicBacklog> holder = isFilledByCopies ? copies.largestHolderOf(topic) : Optional.empty();
         return new WriteBlockedTopic(
                 topic,
-                holder.orElse(backlog).slowestGroup(),
+                holder.orElse(backlog).mostLaggingGroup(),
                 Math.max(1, limit.limitBytes),
                 limit.cause,
                 holder.map(found -> found.topic().name()),

@@ -4,6 +4,7 @@ import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,8 @@ final class SlowestOffsets {
     /** The redrive group of a dead-letter queue, until it is added. So far, it has read nothing. */
     private Optional<String> redriveGroupWithoutOffsets;
 
+    private boolean hasExpiredGroup;
+
     SlowestOffsets(TopicView topic) {
         offsets = new long[topic.queueCount()];
         groups = new @Nullable String[topic.queueCount()];
@@ -28,9 +31,14 @@ final class SlowestOffsets {
      * Adds one consumer group. It counts as offset 0 in the queues that it has not started.
      *
      * @param started the consumer group's offsets in the topic; empty if it does not read the topic
+     * @param isExpired tests for a consumer group that needs no message, but keeps the topic from counting as one without any
      */
-    void add(List<FirstUnreadOffset> started) {
+    void add(List<FirstUnreadOffset> started, Predicate<String> isExpired) {
         if (started.isEmpty()) {
+            return;
+        }
+        if (isExpired.test(started.get(0).group())) {
+            hasExpiredGroup = true;
             return;
         }
         redriveGroupWithoutOffsets = redriveGroupWithoutOffsets.filter(
@@ -51,7 +59,10 @@ final class SlowestOffsets {
     }
 
     long offset(int queueId) {
-        return redriveGroupWithoutOffsets.isPresent() ? 0 : offsets[queueId];
+        if (redriveGroupWithoutOffsets.isPresent()) {
+            return 0;
+        }
+        return groups[queueId] == null && hasExpiredGroup ? Long.MAX_VALUE : offsets[queueId];
     }
 
     Optional<String> group(int queueId) {

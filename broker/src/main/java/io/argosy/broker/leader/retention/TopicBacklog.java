@@ -29,6 +29,8 @@ import java.util.Optional;
  *     message are present
  * @param slowestGroup the consumer group that has not read the oldest unread message; empty if nothing is unread, or if the topic
  *     has no consumer group
+ * @param mostLaggingGroup the consumer group with the most unread messages, whose progress frees the most space; empty like {@code
+ *     slowestGroup}
  * @param oldestUnreadLogIndex the log index of the oldest unread message; {@link #NOTHING_UNREAD} if there is none
  * @param oldestUnreadMillis the store time of that message; 0 if there is none
  * @param oldestMessage the oldest retained message
@@ -47,6 +49,7 @@ public record TopicBacklog(
         boolean sizesAreLowerBounds,
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
+        Optional<String> mostLaggingGroup,
         long oldestUnreadLogIndex,
         long oldestUnreadMillis,
         Optional<MessagePosition> oldestMessage,
@@ -160,6 +163,7 @@ public record TopicBacklog(
                 sizesAreLowerBounds,
                 firstUnreadOffsets,
                 slowestGroup,
+                mostLaggingGroup,
                 oldestUnreadLogIndex,
                 oldestUnreadMillis,
                 oldestMessage,

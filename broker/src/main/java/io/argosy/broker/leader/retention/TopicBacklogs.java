@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
  * TopicView#redriveConsumerGroup}).
  *
  * <p>Deleted consumer groups do not count, nor do broadcast consumers, which keep their offsets themselves. An expired consumer group
- * counts only where {@link TopicView#keepsAbsentConsumerGroups}. Below {@link Feature#FINISHED_MESSAGE_GAPS}, all messages after the first
+ * counts as having read everything, unless {@link TopicView#keepsAbsentConsumerGroups}. Below {@link Feature#FINISHED_MESSAGE_GAPS}, all messages after the first
  * unread one of a queue count as unread, because nothing can delete them.
  */
 public final class TopicBacklogs {
@@ -165,6 +165,14 @@ public final class TopicBacklogs {
                 .orElseGet(OffsetSet::new);
     }
 
+    /** Empty for a dead-letter queue, which waits for its redrive even before that has a consumer group. */
+    private Optional<String> mostLaggingGroup(TopicView topic, Map<Integer, Long> firstUnreadOffsets) {
+        if (topic.redriveConsumerGroup().isPresent()) {
+            return Optional.empty();
+        }
+        return groups.mostLaggingGroup(topic.topicId(), firstUnreadOffsets, ignoredGroupsOf(topic));
+    }
+
     private Predicate<String> ignoredGroupsOf(TopicView topic) {
         return topic.keepsAbsentConsumerGroups() ? group -> false : isGroupExpired;
     }
@@ -197,7 +205,7 @@ public final class TopicBacklogs {
             return Optional.empty();
         }
         // The reset discards the acknowledgements after the new offsets.
-        var progress = new BacklogMeter.Progress(after, Optional.empty(), 0);
+        var progress = new BacklogMeter.Progress(after, Optional.empty(), firstUnread -> Optional.empty(), 0);
         return Optional.of(
                 measure(new BacklogMeter(queues, topic.topicId(), true), withCurrentProtection(topic), progress));
     }
@@ -206,10 +214,9 @@ public final class TopicBacklogs {
             TopicView topic, List<FirstUnreadOffset> offsets, Predicate<String> ignored) {
         SlowestOffsets slowest = new SlowestOffsets(topic);
         offsets.stream()
-                .filter(unread -> !ignored.test(unread.group()))
                 .collect(Collectors.groupingBy(FirstUnreadOffset::group, TreeMap::new, Collectors.toList()))
                 .values()
-                .forEach(slowest::add);
+                .forEach(started -> slowest.add(started, ignored));
         return slowest;
     }
 
@@ -228,8 +235,8 @@ public final class TopicBacklogs {
         for (String group : groups.groups()) {
             groups.unreadByTopic(group).forEach((topicId, started) -> {
                 TopicView topic = byId.get(topicId);
-                if (topic != null && !ignoredGroupsOf(topic).test(group)) {
-                    Objects.requireNonNull(slowest.get(topicId)).add(started);
+                if (topic != null) {
+                    Objects.requireNonNull(slowest.get(topicId)).add(started, ignoredGroupsOf(topic));
                 }
             });
         }
@@ -261,7 +268,10 @@ public final class TopicBacklogs {
             acknowledged = Optional.of(queueId -> acknowledgedOffsets(topic, slowest, queueId));
         }
         var progress = new BacklogMeter.Progress(
-                slowest, acknowledged, meterOf(topic, true).finishedFileBytes());
+                slowest,
+                acknowledged,
+                firstUnread -> mostLaggingGroup(topic, firstUnread),
+                meterOf(topic, true).finishedFileBytes());
         TopicBacklog backlog = measure(meterOf(topic, opensFiles), topic, progress);
         if (features.isOn(Feature.HISTORY_FILES) && OriginProtection.appliesTo(topic)) {
             return backlog.withProtection(origins.chargesOf(backlog, opensFiles), origins.protectsPendingOf(backlog));

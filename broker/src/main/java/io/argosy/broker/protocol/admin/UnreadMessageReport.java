@@ -79,8 +79,8 @@ final class UnreadMessageReport {
         boolean isLimitedByReserve = risk.topic().rejectsWhenFull()
                 && risk.shareBytes() <= risk.topic().reserveBytes();
         Optional<WriteBlockedTopic> byOthers = risk.expectedBlock().filter(block -> !block.isFilledByOwnMessages());
-        Optional<String> group = byOthers.isPresent()
-                ? byOthers.get().blockingGroup()
+        Optional<String> group = risk.expectedBlock().isPresent()
+                ? risk.expectedBlock().get().blockingGroup()
                 : risk.backlog().slowestGroup();
         return TopicRisk.newBuilder()
                 .setTopic(risk.topic().name())

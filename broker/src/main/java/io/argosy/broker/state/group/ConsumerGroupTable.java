@@ -897,7 +897,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
             forEachStoredReader(
                     topicId,
-                    (groupId, queues) -> deletionCounts.countBeforeGaps(groupId, topicId, queues, deletions, millis));
+                    (groupId, queues) -> dirtyQueues.addAll(
+                            deletionCounts.countBeforeGaps(groupId, topicId, queues, deletions, millis)));
             return;
         }
         if (featureEnabled.test(Feature.SPACE_CUTS)) {
@@ -1259,6 +1260,28 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             }
         }
         return read;
+    }
+
+    /** Returns the consumer group that has read the fewest messages from the given offsets on, which are by queue ID. */
+    public synchronized Optional<String> mostLaggingGroup(
+            int topicId, Map<Integer, Long> fromOffsets, Predicate<String> isIgnored) {
+        Optional<String> mostLagging = Optional.empty();
+        long fewestRead = Long.MAX_VALUE;
+        for (String name : deletionCounts.consumerGroupsOf(topicId)) {
+            long read = 0;
+            for (AppliedQueue queue : queuesOf(name, topicId).values()) {
+                Long from = fromOffsets.get(queue.key.queueId());
+                if (from != null) {
+                    read += Math.max(0, queue.progress.firstUnreadOffset() - from)
+                            + queue.progress.readOutOfOrder().size();
+                }
+            }
+            if (read < fewestRead && !isIgnored.test(name)) {
+                fewestRead = read;
+                mostLagging = Optional.of(name);
+            }
+        }
+        return mostLagging;
     }
 
     private synchronized List<FirstUnreadOffset> firstUnreadOffsetsInQueue(int topicId, int queueId) {

@@ -9,6 +9,7 @@ import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -301,16 +302,39 @@ public final class DeletionCounts {
     /**
      * Counts the unread messages below the offsets in each queue in which the consumer group has not read that far. The other consumer
      * groups lose nothing, because their unread messages stay between the gaps.
+     *
+     * @return the queues whose progress has changed
      */
-    void countBeforeGaps(
+    List<AppliedQueue> countBeforeGaps(
             int groupId, int topicId, Map<Integer, AppliedQueue> queues, List<QueueDeletion> deletions, long millis) {
+        List<AppliedQueue> changed = new ArrayList<>();
         for (QueueDeletion deletion : deletions) {
             var queue = new StoredQueue(groupId, topicId, deletion.queueId());
             QueueProgress progress = progressOf(queues, queue);
-            if (progress.readEndOffset() < deletion.endOffset()) {
-                recordLoss(groupId, topicId, queues, List.of(deletion), millis);
+            if (progress.readEndOffset() >= deletion.endOffset()) {
+                continue;
+            }
+            recordLoss(groupId, topicId, queues, List.of(deletion), millis);
+            AppliedQueue applied = queues.get(deletion.queueId());
+            if (applied != null && progress.followsLeases()) {
+                countAndSkipAfterLastRead(applied, deletion);
+                changed.add(applied);
+            } else {
                 countNow(queue, progress, deletion);
             }
+        }
+        return changed;
+    }
+
+    /** Some of these messages may stay for other consumer groups, but a message that is counted must not be delivered too. */
+    private void countAndSkipAfterLastRead(AppliedQueue queue, QueueDeletion deletion) {
+        countUpToMinOffset(queue.key, queue.progress);
+        Count count = get(queue.key);
+        long first = queue.progress.readEndOffset();
+        long lost = deletion.countUnread(queue.progress, Math.max(first, count.countedUpToOffset));
+        put(queue.key, new Count(count.countedUpToOffset, count.messages + lost));
+        for (long from = first; from < deletion.endOffset(); from += Integer.MAX_VALUE) {
+            queue.apply(new ProgressChange.Acked(from, (int) Math.min(Integer.MAX_VALUE, deletion.endOffset() - from)));
         }
     }
 

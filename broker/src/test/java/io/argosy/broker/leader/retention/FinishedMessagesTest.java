@@ -178,6 +178,36 @@ class FinishedMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
+    void expiredConsumerGroupGetsNoMessageThatIsCountedAsLost() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        store(jobs, 49);
+        acknowledge("absent", jobs, 1, 9);
+        expiredGroups.add("absent");
+        sendAcknowledged("workers", jobs, 450);
+        restart();
+
+        var progress = leader.groupTable
+                .copyProgress(new GroupQueueKey("absent", jobs, 0))
+                .orElseThrow();
+        List<Long> deliverable = offsets(jobs).stream()
+                .filter(offset -> !progress.isAcked(offset))
+                .toList();
+        assertThat(deliverable).startsWith(0L).hasSizeLessThan(400);
+        assertThat(9 + deliverable.size() + lostCount("absent")).isEqualTo(500);
+    }
+
+    @Test
+    void rejectionNamesTheConsumerGroupWithTheLargestBacklog() {
+        int jobs = topicWithFailingMessage(REFUSE);
+        change("stopped", jobs, new ProgressChange.PullCommitted(1));
+        while (rejection(jobs).isEmpty()) {
+            sendAcknowledged("workers", jobs, 1);
+        }
+
+        assertThat(rejection(jobs).orElseThrow()).contains("group stopped").doesNotContain("workers");
+    }
+
+    @Test
     void restoredConsumerGroupHasTheMessagesCountedThatWereRemovedWhileItWasDeleted() {
         int jobs = topicWithFailingMessage(DELETE_OLDEST);
         change("deleted", jobs, new ProgressChange.Opened(0));

@@ -171,7 +171,9 @@ class TopicBacklogsTest {
         expiredGroups.add("slow");
         assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isZero();
         expiredGroups.add("fast");
-        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(first + second + other);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes())
+                .as("an expiry ends protection, even that of the last consumer group")
+                .isZero();
     }
 
     @Test

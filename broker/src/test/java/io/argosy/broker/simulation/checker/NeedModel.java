@@ -292,28 +292,31 @@ public final class NeedModel {
     /** Returns whether the broker must treat the messages that the consumer group has not acknowledged as unread. */
     private boolean surelyCounts(Group group) {
         long millis = now.getAsLong();
-        boolean mayBeExpired =
-                millis >= earliestExpiryMillis(group) || group.returnedMillis > millis - RETURN_NOTICED_MILLIS;
         return group.join.confirmedMillis <= millis - DECISION_MILLIS
-                && (group.topic.settings.refuses || !(mayBeExpired || group.mayBeRecreated));
+                && (group.topic.settings.refuses || !(mayBeExpired(group) || group.mayBeRecreated));
+    }
+
+    private boolean mayBeExpired(Group group) {
+        long millis = now.getAsLong();
+        return millis >= earliestExpiryMillis(group) || group.returnedMillis > millis - RETURN_NOTICED_MILLIS;
     }
 
     // ---- needs
 
     /** Returns the lowest need that a leader can know of now. A transaction may be aborted until its producer learns otherwise. */
     Need lowestNeed(Message message) {
-        boolean isAcknowledgedByAny = false;
+        boolean isReleasedByAny = false;
         boolean isAwaited = false;
         for (Group group : message.topic.groups.values()) {
             boolean isAcknowledged = message.ackOf(group).isSent();
-            isAcknowledgedByAny |= isAcknowledged;
+            isReleasedByAny |= isAcknowledged || (!group.topic.settings.refuses && mayBeExpired(group));
             isAwaited |= !isAcknowledged && surelyCounts(group);
         }
         return needOf(
                 message,
                 now.getAsLong() + DECISION_MILLIS,
                 !message.isSurelyCommitted(),
-                isAcknowledgedByAny && !isAwaited);
+                isReleasedByAny && !isAwaited);
     }
 
     /** Returns the highest need on which a leader can act at the time. Without a consumer group, every message is unread. */
