@@ -29,6 +29,7 @@ import io.argosy.broker.protocol.registration.PeerSettingsCopier;
 import io.argosy.broker.protocol.registration.QueueListRecorder;
 import io.argosy.broker.protocol.registration.SettingsSyncStartupGate;
 import io.argosy.broker.protocol.registration.TopicAndGroupSettingsSync;
+import io.argosy.broker.protocol.registration.TopicUsesSync;
 import io.argosy.broker.protocol.remoting.OpenTransactionScanner;
 import io.argosy.broker.protocol.remoting.QueueBoundsLookup;
 import io.argosy.broker.protocol.remoting.RemotingHandlerWiring;
@@ -142,10 +143,12 @@ final class BrokerListenerWiring {
         replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
         clusterSettingsSync = new ClusterSettingsSync(leading, otherBrokerGroupConnections, startupGate, context.clock);
         leading.retention().setSettingsWait(leading.settingsWait());
+        var topicUsesSync = new TopicUsesSync(leading, otherBrokerGroupConnections);
+        leading.backlogs().setPeerTopics(topicUsesSync::mayProtect);
         peerSettingsCopier = new PeerSettingsCopier(
                 leading.settingsWait(),
                 () -> leading.brokerGroups().orElseThrow().survey(),
-                List.of(topicAndGroupSync::copyFromAll, clusterSettingsSync::copyFromAll));
+                List.of(topicAndGroupSync::copyFromAll, clusterSettingsSync::copyFromAll, topicUsesSync::copyFromAll));
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);
         state.machine().onRoleChange(leaderChanges::onRoleChange);

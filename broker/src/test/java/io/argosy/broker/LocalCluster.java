@@ -403,7 +403,7 @@ final class LocalCluster implements AutoCloseable {
         namesrv.close();
     }
 
-    private static final FatalErrorHandler FAIL_LOUDLY =
+    static final FatalErrorHandler FAIL_LOUDLY =
             (exitCode, cause) -> log.error("a replica halted exitCode={}", exitCode, cause);
 
     private static HostPort freeAddress() {

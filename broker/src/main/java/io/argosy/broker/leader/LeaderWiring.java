@@ -249,7 +249,7 @@ public final class LeaderWiring {
                 clients::clientsOf,
                 group -> {
                     consumerGroups.onGroupDeleted(group);
-                    service.admin().deleteGroup(group, deletion -> {});
+                    service.admin().deleteExpiredGroup(group, deletion -> {});
                 },
                 clock,
                 dependencies.nanoClock);
@@ -518,7 +518,6 @@ public final class LeaderWiring {
                 dependencies.timers,
                 dependencies.clock));
         cluster.partHost().setQuotas(new PartQuotas(topicAccess, state().topics(), spaceMonitor));
-        backlogs.setPeerTopics((peer, topic) -> cluster.view().mayHost(peer, topic));
         brokerGroups = Optional.of(cluster);
         return cluster;
     }

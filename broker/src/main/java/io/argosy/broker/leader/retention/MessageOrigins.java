@@ -32,11 +32,11 @@ final class MessageOrigins {
 
     private static final Logger log = LoggerFactory.getLogger(MessageOrigins.class);
 
-    /** The origin of the messages that name no topic, or one that was deleted permanently. */
+    /** The origin of the messages that name no topic, one that was deleted permanently, or a peer's topic without protection. */
     static final int NONE = 0;
 
-    /** The origin of the messages that name a topic which only another broker group may have. */
-    static final int NOT_HOSTED = -2;
+    /** The origin of the messages that name a topic which only a peer hosts, and whose messages may be undeletable there. */
+    static final int PROTECTED_ON_PEER = -2;
 
     /** The origin of the messages that have not been read yet. */
     static final int UNEXAMINED = -1;
@@ -59,7 +59,7 @@ final class MessageOrigins {
 
     private final MessageScanner scanner;
     private final TopicTable topics;
-    private final Predicate<String> mayBeOnPeer;
+    private final Predicate<String> mayBeProtectedOnPeer;
 
     /** By name, because a topic can be deleted, created again or added to this broker group after its messages were examined. */
     private final Map<String, Messages> messagesByOrigin = new TreeMap<>();
@@ -68,8 +68,8 @@ final class MessageOrigins {
     private long[] firstOffsets = {};
     private long[] nextOffsets = {};
 
-    MessageOrigins(MessageScanner scanner, Predicate<String> mayBeOnPeer) {
-        this.mayBeOnPeer = mayBeOnPeer;
+    MessageOrigins(MessageScanner scanner, Predicate<String> mayBeProtectedOnPeer) {
+        this.mayBeProtectedOnPeer = mayBeProtectedOnPeer;
         this.scanner = scanner;
         this.topics = scanner.state().topics();
     }
@@ -169,10 +169,10 @@ final class MessageOrigins {
         if (origin.isPresent()) {
             return origin.get().topicId();
         }
-        boolean isOnPeer = name.equals(OTHER_ORIGINS)
-                || mayBeOnPeer.test(name)
-                || mayBeOnPeer.test(Namespaces.join(Namespaces.prefixOf(holder.name()), name));
-        return isOnPeer ? NOT_HOSTED : NONE;
+        boolean isProtected = name.equals(OTHER_ORIGINS)
+                || mayBeProtectedOnPeer.test(name)
+                || mayBeProtectedOnPeer.test(Namespaces.join(Namespaces.prefixOf(holder.name()), name));
+        return isProtected ? PROTECTED_ON_PEER : NONE;
     }
 
     /** A client that sends a retry itself may not know its namespace. */

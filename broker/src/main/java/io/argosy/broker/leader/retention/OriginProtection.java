@@ -30,7 +30,7 @@ final class OriginProtection {
     private final Map<Integer, MessageOrigins> originsByTopicId = new ConcurrentHashMap<>();
     private final Map<Integer, Map<Integer, Double>> lastFractionsByTopicId = new ConcurrentHashMap<>();
 
-    private volatile BiPredicate<String, String> peerMayHost = (peer, topic) -> true;
+    private volatile BiPredicate<String, String> peerMayProtect = (peer, topic) -> true;
 
     /** @param scanner empty if messages cannot be read, so that all count as unexamined */
     OriginProtection(
@@ -65,7 +65,7 @@ final class OriginProtection {
         }
         if (readsMessages && scanner.isPresent()) {
             MessageOrigins origins = originsByTopicId.computeIfAbsent(
-                    topic.topicId(), id -> new MessageOrigins(scanner.get(), this::mayBeOnPeer));
+                    topic.topicId(), id -> new MessageOrigins(scanner.get(), this::mayBeProtectedOnPeer));
             lastFractionsByTopicId.put(topic.topicId(), origins.fractions(backlog));
         }
         String group = groupOf(topic.name());
@@ -77,8 +77,9 @@ final class OriginProtection {
             Optional<TopicView> origin = part.getKey() == MessageOrigins.UNEXAMINED
                     ? protectedTopicOf(group)
                     : state.topics().topic(part.getKey());
-            boolean mayBeOnPeer = part.getKey() == MessageOrigins.NOT_HOSTED && hasPeers();
-            isProtected |= mayBeOnPeer || origin.filter(this::hasProtection).isPresent();
+            boolean mayBeProtectedOnPeer = part.getKey() == MessageOrigins.PROTECTED_ON_PEER && hasPeers();
+            isProtected |=
+                    mayBeProtectedOnPeer || origin.filter(this::hasProtection).isPresent();
             TopicView payer = origin.filter(found -> paysFor(found, topic)).orElse(topic);
             charges.add(new Charge(payer, Math.round(part.getValue() * backlog.unreadBytes())));
         }
@@ -100,16 +101,16 @@ final class OriginProtection {
     /** Returns whether a new dead letter of the named origin is protected. */
     boolean protectsCopyOf(String originName) {
         Optional<TopicView> origin = state.topics().topic(originName);
-        return origin.isPresent() ? hasProtection(origin.get()) : mayBeOnPeer(originName);
+        return origin.isPresent() ? hasProtection(origin.get()) : mayBeProtectedOnPeer(originName);
     }
 
     void setPeerTopics(BiPredicate<String, String> test) {
-        peerMayHost = test;
+        peerMayProtect = test;
     }
 
-    private boolean mayBeOnPeer(String topic) {
+    private boolean mayBeProtectedOnPeer(String topic) {
         for (String name : state.directory().peerNames()) {
-            if (peerMayHost.test(name, topic)) {
+            if (peerMayProtect.test(name, topic)) {
                 return true;
             }
         }
@@ -130,7 +131,6 @@ final class OriginProtection {
         return false;
     }
 
-    /** Only the broker groups that host a topic know its policy. */
     private boolean hasPeers() {
         return !state.directory().peerNames().isEmpty();
     }
@@ -153,7 +153,7 @@ final class OriginProtection {
                 .findFirst();
     }
 
-    private boolean hasProtection(TopicView origin) {
+    boolean hasProtection(TopicView origin) {
         return TopicBacklog.hasUndeletableMessages(currentProtection.apply(origin));
     }
 }

@@ -110,9 +110,14 @@ public final class TopicBacklogs {
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
     }
 
-    /** Sets the test of whether the named broker group may host the named topic. Until then, each may host any. It must not block. */
-    public void setPeerTopics(BiPredicate<String, String> mayHost) {
-        origins.setPeerTopics(mayHost);
+    /** Sets the test of whether the named broker group may have undeletable messages in the named topic. It must not block. */
+    public void setPeerTopics(BiPredicate<String, String> mayProtect) {
+        origins.setPeerTopics(mayProtect);
+    }
+
+    /** Returns whether the topic's dead letters and retries are protected now. Does not block. */
+    public boolean hasUndeletableMessages(TopicView topic) {
+        return origins.hasProtection(topic);
     }
 
     OriginProtection origins() {

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.registration;
 
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClusterSettingsConverter;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.protocol.registration.BrokerGroupConnections.Target;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.feature.Feature;
@@ -93,10 +94,10 @@ public final class ClusterSettingsSync {
     }
 
     /** Implements {@link PeerSettingsCopier.Source}. The cluster settings include the storage limits of namespaces. */
-    public CompletableFuture<Boolean> copyFromAll(List<String> addresses) {
+    public CompletableFuture<Boolean> copyFromAll(List<Peer> peers) {
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-        for (String address : addresses) {
-            all = all.thenCombine(copyFrom(address), Boolean::logicalAnd);
+        for (Peer peer : peers) {
+            all = all.thenCombine(copyFrom(peer.address()), Boolean::logicalAnd);
         }
         return all;
     }

@@ -25,8 +25,8 @@ public final class PeerSettingsCopier {
     /** Copies one kind of settings. */
     @FunctionalInterface
     public interface Source {
-        /** Returns a future of whether this replica has applied all newer settings of the brokers at these admin addresses. */
-        CompletableFuture<Boolean> copyFromAll(List<String> addresses);
+        /** Returns a future of whether this replica has applied all newer settings of these peers. */
+        CompletableFuture<Boolean> copyFromAll(List<Peer> peers);
     }
 
     private final SettingsCopyWait copyWait;
@@ -61,10 +61,7 @@ public final class PeerSettingsCopier {
     }
 
     private CompletableFuture<Coverage> copyFromResponsivePeers(ClusterView view) {
-        List<String> leaders = view.peers().stream()
-                .filter(Peer::responsive)
-                .map(Peer::address)
-                .toList();
+        List<Peer> leaders = view.peers().stream().filter(Peer::responsive).toList();
         if (leaders.isEmpty()) {
             return CompletableFuture.completedFuture(Coverage.NONE);
         }

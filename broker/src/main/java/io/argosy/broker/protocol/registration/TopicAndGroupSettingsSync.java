@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.registration;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.feature.Feature;
@@ -100,7 +101,8 @@ public final class TopicAndGroupSettingsSync {
     }
 
     /** Implements {@link PeerSettingsCopier.Source}. Call it only after the previous call has completed. */
-    public CompletableFuture<Boolean> copyFromAll(List<String> addresses) {
+    public CompletableFuture<Boolean> copyFromAll(List<Peer> peers) {
+        List<String> addresses = peers.stream().map(Peer::address).toList();
         leadersByAddress.keySet().retainAll(addresses);
         // The first pages of an interrupted copy may have changed since.
         leadersByAddress.values().removeIf(SourceReplica::hasMorePages);

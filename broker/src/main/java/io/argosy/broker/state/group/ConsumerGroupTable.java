@@ -425,6 +425,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return readers;
     }
 
+    /** Returns the sorted names of the {@link #subscribers}, without visiting other consumer groups. */
+    public synchronized List<String> consumerGroupsOf(int topicId) {
+        return List.copyOf(deletionCounts.consumerGroupsOf(topicId));
+    }
+
     /** Returns the sorted IDs of the topics in which the consumer group acknowledges individual messages. */
     public synchronized List<Integer> topicIdsWithPerMessageAcks(String name) {
         return topicIdsWithAnyQueue(name, QueueProgress::hasStartOffset);

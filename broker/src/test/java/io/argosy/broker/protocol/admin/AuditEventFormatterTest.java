@@ -103,6 +103,8 @@ class AuditEventFormatterTest {
                         "ReportStop",
                         "ProbeBackupStore",
                         "ListChangedSettings",
+                        "ListTopicUses",
+                        "ListRemovedSubscriptions",
                         "ChangePart",
                         "ConfirmLeader",
                         "AutoCreateTopics",

@@ -99,8 +99,8 @@ final class PeerSettingsCopierTest {
         }
     }
 
-    private CompletableFuture<Boolean> recordRequest(List<String> addresses) {
-        requests.add(addresses);
+    private CompletableFuture<Boolean> recordRequest(List<Peer> asked) {
+        requests.add(asked.stream().map(Peer::address).toList());
         return completedFuture(true);
     }
 
