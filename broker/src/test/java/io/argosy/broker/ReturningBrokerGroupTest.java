@@ -45,6 +45,7 @@ final class ReturningBrokerGroupTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration RETENTION = Duration.ofHours(1);
     private static final int SETTINGS_PER_PAGE = 2000;
+    private static final int MIB = 1 << 20;
 
     @TempDir
     private Path directory;
@@ -130,6 +131,26 @@ final class ReturningBrokerGroupTest {
         }
     }
 
+    @Test
+    void namespaceOverItsStorageLimitDoesNotWaitForAnUnreachablePeer() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1)) {
+            Broker host = cluster.broker(1);
+            var settings = ClusterSettings.newBuilder().addNamespaces("team").putNamespaceStorageLimits("team", MIB);
+            assertOk(AdminCalls.replaceSettings(cluster.admin(1), settings.build(), 1));
+            Broker peer = cluster.startGroup("g2", LocalCluster.freeAddresses());
+            await().atMost(TIMEOUT).until(() -> host.leader().settingsWait().needsCopies());
+            peer.close();
+            await().atMost(TIMEOUT).until(() -> !host.leader().settingsWait().allowsDeletions());
+
+            commit(host, new CreateTopic(0, "team%clicks", 1, RETENTION));
+            for (int i = 0; i < 8; i++) {
+                storeOneMessage(host, "team%clicks", "x".repeat(MIB / 4));
+            }
+
+            await().atMost(TIMEOUT).until(() -> startOffset(host, "team%clicks") > 0);
+        }
+    }
+
     private static void runTasksForTenMinutes(LeaderWiring leader, AtomicLong nanos, Coverage copied) {
         for (int second = 0; second < 600; second++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
@@ -154,8 +175,12 @@ final class ReturningBrokerGroupTest {
     }
 
     private static void storeOneMessage(Broker broker, String topic) {
+        storeOneMessage(broker, topic, "value");
+    }
+
+    private static void storeOneMessage(Broker broker, String topic, String value) {
         int topicId = viewOf(broker, topic).topicId();
-        var batch = TestRecordBatch.of("value").build();
+        var batch = TestRecordBatch.of(value).build();
         commit(
                 broker,
                 new PublishRecords(broker.leader().state().machine().entryTimeMillis(), topicId, 0, 0, 0, batch));

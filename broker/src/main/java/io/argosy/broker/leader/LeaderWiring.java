@@ -462,6 +462,12 @@ public final class LeaderWiring {
     public void runPeriodicTasks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         featureLevelComponents.upgrader().pollAndUpgradeIfDue(featureLevel);
         settingsWait.onSpaceMeasured(retention.gate().logUsedRatio(), gate.fullTopics());
+        if (settingsWait.needsCopies()) {
+            spaceMonitor
+                    .latestPolicy()
+                    .ifPresent(
+                            policy -> settingsWait.onNamespacesMeasured(spaceMonitor.lastLimits(), policy.backlogs()));
+        }
         consumerGroupExpiry.check();
         kafkaTransactions.poll(dependencies.nanoClock.getAsLong());
         brokerGroups.ifPresent(BrokerGroupCluster::poll);

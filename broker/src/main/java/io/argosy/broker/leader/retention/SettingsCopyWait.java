@@ -1,12 +1,15 @@
 package io.argosy.broker.leader.retention;
 
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.summingLong;
 
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -66,7 +69,8 @@ public final class SettingsCopyWait {
     private long lastUpdateNanos;
     private long waitStartNanos;
     private long copyStartNanos;
-    private boolean lacksSpace;
+    private boolean isStorageShort;
+    private boolean isNamespaceOverLimit;
     private boolean isWaitLogged;
 
     /** The start of the current series of attempts that have reached only some peers. */
@@ -89,7 +93,7 @@ public final class SettingsCopyWait {
     /** Returns whether an operator should know about the wait, because it is long or space is short. */
     synchronized boolean isObstacle() {
         update();
-        return state == State.WAITING && (lacksSpace || hasElapsed(UNREPORTED_WAIT_MAX, waitStartNanos));
+        return state == State.WAITING && (lacksSpace() || hasElapsed(UNREPORTED_WAIT_MAX, waitStartNanos));
     }
 
     /** Returns whether this replica leads a broker group that has peers. */
@@ -103,8 +107,22 @@ public final class SettingsCopyWait {
      * small: the others prefer rejected sends to deleted messages.
      */
     public synchronized void onSpaceMeasured(double usedRatio, List<WriteBlockedTopic> fullTopics) {
-        lacksSpace = usedRatio >= THRESHOLDS.reclaim()
+        isStorageShort = usedRatio >= THRESHOLDS.reclaim()
                 || fullTopics.stream().anyMatch(full -> reliesOnDeletions(full.topic()));
+    }
+
+    /** Records whether a namespace exceeds its storage limit, which only deletions enforce. */
+    public synchronized void onNamespacesMeasured(StorageLimits limits, List<TopicBacklog> backlogs) {
+        Map<String, Long> bytesByNamespace = backlogs.stream()
+                .filter(backlog -> !backlog.topic().isDeleted())
+                .collect(groupingBy(
+                        backlog -> limits.namespaceOf(backlog.topic()), summingLong(TopicBacklog::retainedBytes)));
+        isNamespaceOverLimit = bytesByNamespace.entrySet().stream()
+                .anyMatch(used -> used.getValue() > limits.namespaces().storageLimitBytes(used.getKey()));
+    }
+
+    private boolean lacksSpace() {
+        return isStorageShort || isNamespaceOverLimit;
     }
 
     private static boolean reliesOnDeletions(TopicView topic) {
@@ -125,7 +143,7 @@ public final class SettingsCopyWait {
             partialCopiesStartNanos = OptionalLong.empty();
             return;
         }
-        if (coverage == Coverage.RESPONDING_PEERS && state == State.WAITING && !lacksSpace) {
+        if (coverage == Coverage.RESPONDING_PEERS && state == State.WAITING && !lacksSpace()) {
             long firstNanos = partialCopiesStartNanos.orElse(attempt.startNanos);
             partialCopiesStartNanos = OptionalLong.of(firstNanos);
             if (!hasElapsed(WAIT_FOR_REMAINING_PEERS, firstNanos)) {
@@ -171,14 +189,14 @@ public final class SettingsCopyWait {
     }
 
     private void continueWait() {
-        if (hasElapsed(lacksSpace ? WAIT_WITHOUT_SPACE_MAX : WAIT_MAX, waitStartNanos)) {
+        if (hasElapsed(lacksSpace() ? WAIT_WITHOUT_SPACE_MAX : WAIT_MAX, waitStartNanos)) {
             state = State.TIMED_OUT;
             isWaitLogged = true;
             log.warn(
                     "retention continues without the settings of the other broker groups, so it may delete messages"
                             + " that a newer setting keeps peers={} lacksSpace={}",
                     peerNames.get(),
-                    lacksSpace);
+                    lacksSpace());
         } else if (!isWaitLogged && hasElapsed(UNREPORTED_WAIT_MAX, waitStartNanos)) {
             isWaitLogged = true;
             log.warn(
