@@ -5,9 +5,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecallHandle;
+import io.argosy.server.remoting.ProducerQueueList;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.server.remoting.RequestCode;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.DelayLevels;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +19,8 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
@@ -88,7 +92,7 @@ final class RemotingDelaysTest extends GrowingCluster {
         assertThat(pendingHours("orders")).doesNotContain(9L);
     }
 
-    /** An orderly consumer sends its copy to any broker group in the route of the retry topic. */
+    /** An orderly consumer does not send its copy to the broker group of the original topic. */
     @Test
     @Order(5)
     void deadLetterOutsideTheBrokerGroupOfItsTopicIsListedAndRedriven() throws IOException {
@@ -105,8 +109,35 @@ final class RemotingDelaysTest extends GrowingCluster {
                 .isEqualTo("1");
     }
 
+    /** The consumer sends its copies to the writable queues of the retry topic in turn, and reads all queues concurrently. */
     @Test
     @Order(6)
+    void deadLettersOfAnOrderlyConsumerAreRedrivenInOrderToOneQueue() throws IOException {
+        String retries = "%RETRY%sorters";
+        for (int i = 0; i < 4; i++) {
+            List<String> writable = ProducerQueueList.from(addressOf(i < 2 ? "g1" : "g2"), retries);
+            String brokerGroup = writable.get(i % writable.size()).substring(0, 2);
+            String properties = RemotingSocket.properties(Map.of("RETRY_TOPIC", "orders", "step", "step-" + i));
+            call(
+                    brokerGroup,
+                    RequestCode.SEND,
+                    retries,
+                    "properties",
+                    properties,
+                    "reconsumeTimes",
+                    "1",
+                    "maxReconsumeTimes",
+                    "0");
+        }
+
+        runOk("g1", "dlq redrive sorters");
+
+        assertThat(List.of(redriven("g1", retries), redriven("g2", retries)))
+                .containsExactlyInAnyOrder(List.of(), List.of("step-0", "step-1", "step-2", "step-3"));
+    }
+
+    @Test
+    @Order(7)
     void changeNeedsEveryBrokerGroupAndLevelsSurviveARestart() throws Exception {
         kill("g2", "g1");
         run(LEVELS + " 1h --timeout 2s").assertErrContains("broker group g2");
@@ -118,6 +149,36 @@ final class RemotingDelaysTest extends GrowingCluster {
         assertThat(hoursUntilDue(sendDelayed("g2", 2))).isEqualTo(5);
     }
 
+    private List<String> redriven(String brokerGroup, String retries) throws IOException {
+        String group = retries.substring(ResourceNames.RETRY_PREFIX.length());
+        var fields = RemotingSocket.sendRequestFields(
+                retries,
+                "consumerGroup",
+                group,
+                "queueId",
+                "0",
+                "queueOffset",
+                "0",
+                "maxMsgNums",
+                "32",
+                "sysFlag",
+                "4",
+                "subscription",
+                "*");
+        try (var socket = new RemotingSocket(addressOf(brokerGroup))) {
+            String messages = socket.call(RequestCode.PULL.number(), fields, "").bodyText();
+            return Pattern.compile("step-\\d")
+                    .matcher(messages)
+                    .results()
+                    .map(MatchResult::group)
+                    .toList();
+        }
+    }
+
+    private String addressOf(String brokerGroup) {
+        return requireNonNull(brokers.get(brokerGroup)).clientAddress().toString();
+    }
+
     /** Returns the recall handle. */
     private String sendDelayed(String group, int level) throws IOException {
         String properties = RemotingSocket.properties(Map.of("DELAY", Integer.toString(level)));
@@ -125,8 +186,7 @@ final class RemotingDelaysTest extends GrowingCluster {
     }
 
     private ReceivedFrame call(String group, RequestCode code, String topic, String... fields) throws IOException {
-        try (var socket = new RemotingSocket(
-                requireNonNull(brokers.get(group)).clientAddress().toString())) {
+        try (var socket = new RemotingSocket(addressOf(group))) {
             ReceivedFrame response = socket.call(code.number(), RemotingSocket.sendRequestFields(topic, fields), "x");
             assertThat(response.code()).as(response.remark()).isZero();
             return response;

@@ -130,7 +130,7 @@ public final class SendLimits {
         if (!isPaid && copies.unpaidBytes() > UNPAID_RATIO_MAX * limits.limitBytes()) {
             return Optional.of(
                     "topic " + holder.name() + " accepts no more messages of topics that its consumer group does not"
-                            + " read in this broker group; send the message to the broker group that hosts its original topic");
+                            + " read in this broker group; redrive or delete its dead letters");
         }
         return Optional.empty();
     }

@@ -174,7 +174,8 @@ class NeededMessagesTest extends GatedHistoryFixture {
         }
 
         assertThat(messages(holder)).hasSizeBetween(25, 35);
-        assertThat(deadLetterRejection(holder, "elsewhere").orElseThrow()).contains("broker group that hosts");
+        assertThat(deadLetterRejection(holder, "elsewhere").orElseThrow())
+                .contains("redrive or delete its dead letters");
         assertThat(deadLetterRejection(createTopic("%DLQ%others", DELETE_OLDEST), "elsewhere"))
                 .isPresent();
         assertThat(deadLetterRejection(holder, "ledger")).isEmpty();

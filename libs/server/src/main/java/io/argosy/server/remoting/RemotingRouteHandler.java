@@ -192,7 +192,7 @@ public final class RemotingRouteHandler {
                     singleQueuePlacements(source.availableGroups().stream(), Permission.READ_WRITE));
         }
         if (topic.startsWith(ResourceNames.RETRY_PREFIX)) {
-            return singleQueuePlacements(source.availableGroups().stream(), Permission.READ_WRITE);
+            return RetryTopicRouting.placements(topic, source);
         }
         if (topic.equals(CREATE_TOPIC_KEY)) {
             // A producer that finds no route for its topic falls back to the route of RocketMQ's placeholder topic
