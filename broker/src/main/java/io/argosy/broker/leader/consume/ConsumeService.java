@@ -26,6 +26,7 @@ import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.FilterScanner;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
@@ -227,6 +228,9 @@ public final class ConsumeService implements AutoCloseable {
         }));
         leases.liveness().onDeparted(clientId -> loop.execute(() -> maintenance.releaseLeases(clientId)));
         leases.liveness().onDisconnected(clientId -> loop.execute(() -> term.onDisconnected(clientId)));
+        leases.groupTable()
+                .onSkippedByDeletion((group, topicId) ->
+                        term.executeAsLeader(() -> term.reopen(new GroupTopicKey(group, topicId)), () -> {}));
         leases.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
                 loop.execute(this::dropDeletedTopics);

@@ -8,7 +8,6 @@ import io.argosy.broker.state.history.DeleteBefore.Cause;
 import io.argosy.broker.state.history.DeleteBefore.Gap;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.queue.OffsetInterval;
-import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -27,12 +26,17 @@ record DeletionCommands(ReplicatedState state, JobSteps steps, InstantSource clo
 
     private static final Logger log = LoggerFactory.getLogger(DeletionCommands.class);
 
+    /** A queue whose gaps before {@code searchOffset} are listed already, or are nobody's loss. */
+    private record Remainder(StartOffset start, long searchOffset) {}
+
     /** Proposes one command at a time, so that sends are applied in between. */
     CompletableFuture<Void> propose(List<StartOffset> offsets, Cause cause) {
-        return proposeRemaining(new ArrayDeque<>(offsets), cause);
+        Deque<Remainder> remaining = new ArrayDeque<>();
+        offsets.forEach(start -> remaining.add(new Remainder(start, firstSearchOffset(start, cause))));
+        return proposeRemaining(remaining, cause);
     }
 
-    private CompletableFuture<Void> proposeRemaining(Deque<StartOffset> remaining, Cause cause) {
+    private CompletableFuture<Void> proposeRemaining(Deque<Remainder> remaining, Cause cause) {
         if (remaining.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -40,37 +44,43 @@ record DeletionCommands(ReplicatedState state, JobSteps steps, InstantSource clo
                 .thenCompose(done -> proposeRemaining(remaining, cause));
     }
 
-    private DeleteBefore takeCommand(Deque<StartOffset> remaining, Cause cause) {
+    private DeleteBefore takeCommand(Deque<Remainder> remaining, Cause cause) {
         List<StartOffset> offsets = new ArrayList<>();
         List<Gap> gaps = new ArrayList<>();
         while (!remaining.isEmpty()
                 && offsets.size() < DeleteBefore.OFFSETS_MAX
                 && gaps.size() < DeleteBefore.GAPS_MAX) {
-            StartOffset start = remaining.getFirst();
-            addGaps(start, cause, gaps);
+            Remainder queue = remaining.removeFirst();
+            StartOffset start = queue.start;
+            addGaps(start, queue.searchOffset, gaps);
             long searchedEnd = gaps.size() < DeleteBefore.GAPS_MAX
                     ? start.offset()
                     : gaps.get(gaps.size() - 1).to();
             offsets.add(new StartOffset(start.topicId(), start.queueId(), searchedEnd));
-            if (searchedEnd == start.offset()) {
-                remaining.removeFirst();
+            if (searchedEnd < start.offset()) {
+                remaining.addFirst(new Remainder(start, searchedEnd));
             }
         }
         return new DeleteBefore(clock.millis(), offsets, cause, gaps);
     }
 
-    private void addGaps(StartOffset start, Cause cause, List<Gap> gaps) {
+    private long firstSearchOffset(StartOffset start, Cause cause) {
+        if (!excludesGaps(start.topicId())) {
+            return start.offset();
+        }
+        return cause == Cause.ACKNOWLEDGED
+                ? state.consumerGroups().firstOffsetCountedBeforeGaps(start.topicId(), start.queueId())
+                : state.queues().minOffset(start.topicId(), start.queueId());
+    }
+
+    private void addGaps(StartOffset start, long from, List<Gap> gaps) {
         int topicId = start.topicId();
         int queueId = start.queueId();
-        if (!excludesGaps(topicId)) {
+        if (from >= start.offset()) {
             return;
         }
-        QueueIndex queues = state.queues();
-        long from = cause == Cause.ACKNOWLEDGED
-                ? queues.contiguousStart(topicId, queueId)
-                : queues.minOffset(topicId, queueId);
         try {
-            queues.visitGaps(topicId, queueId, from, start.offset(), gap -> {
+            state.queues().visitGaps(topicId, queueId, from, start.offset(), gap -> {
                 append(start, gap, gaps);
                 return gaps.size() < DeleteBefore.GAPS_MAX;
             });

@@ -82,6 +82,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
     private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
     private volatile BiPredicate<String, Integer> readByOffset = (group, topicId) -> false;
+    private volatile BiConsumer<String, Integer> skipListener = (group, topicId) -> {};
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
@@ -900,10 +901,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         List<QueueDeletion> deletions = QueueDeletion.of(topicId, offsetsByQueue, command);
         long millis = command.timestampMillis();
         if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
-            forEachStoredReader(
-                    topicId,
-                    (groupId, queues) -> dirtyQueues.addAll(
-                            deletionCounts.countBeforeGaps(groupId, topicId, queues, deletions, millis)));
+            storedReaders(topicId).forEach(group -> countBeforeGaps(group, topicId, deletions, millis));
             return;
         }
         if (featureEnabled.test(Feature.SPACE_CUTS)) {
@@ -918,19 +916,43 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         if (!command.gaps().isEmpty()) {
             deletionCounts.countWithoutGapsOfTopic(topicId, deletions);
-            forEachStoredReader(
-                    topicId, (groupId, queues) -> deletionCounts.countWithoutGaps(groupId, topicId, queues, deletions));
+            for (Group group : storedReaders(topicId)) {
+                deletionCounts.countWithoutGaps(group.stored.groupId(), topicId, group.queuesOf(topicId), deletions);
+            }
         }
     }
 
-    /** Includes the deleted consumer groups, which can be restored. The start offset then does not tell what they have missed. */
-    private void forEachStoredReader(int topicId, BiConsumer<Integer, Map<Integer, AppliedQueue>> action) {
-        for (Group group : stored().toList()) {
-            Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
-            if (queues != null) {
-                action.accept(group.stored.groupId(), queues);
-            }
+    private void countBeforeGaps(Group group, int topicId, List<QueueDeletion> deletions, long millis) {
+        List<AppliedQueue> changed = deletionCounts.countBeforeGaps(
+                group.stored.groupId(), topicId, group.queuesOf(topicId), deletions, millis);
+        if (!changed.isEmpty()) {
+            dirtyQueues.addAll(changed);
+            skipListener.accept(group.stored.name(), topicId);
         }
+    }
+
+    /** Sets the listener for a consumer group and topic ID whose progress a deletion has changed. It runs on the applier thread. */
+    public void onSkippedByDeletion(BiConsumer<String, Integer> listener) {
+        skipListener = listener;
+    }
+
+    /**
+     * Returns the lowest offset of a queue that a deletion of acknowledged messages can count as lost; {@link Long#MAX_VALUE} if the topic
+     * has no consumer group.
+     */
+    public synchronized long firstOffsetCountedBeforeGaps(int topicId, int queueId) {
+        long first = Long.MAX_VALUE;
+        for (Group group : storedReaders(topicId)) {
+            var queue = new StoredQueue(group.stored.groupId(), topicId, queueId);
+            first = Math.min(first, deletionCounts.firstOffsetCountedBeforeGaps(queue, group.queuesOf(topicId)));
+        }
+        return first;
+    }
+
+    /** Includes the deleted consumer groups, which can be restored. The start offset then does not tell what they have missed. */
+    private List<Group> storedReaders(int topicId) {
+        return stored().filter(group -> group.queuesByTopicId.containsKey(topicId))
+                .toList();
     }
 
     /** See {@link io.argosy.broker.state.queue.CutOffsets.LossCounter}. Applier thread only. */
@@ -1251,7 +1273,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Returns a new set with the offsets after the first unread one of a queue that all consumer groups have read.
      *
      * @param slowest the consumer group with the lowest first unread offset, and the queue
-     * @param isIgnored tests whether a consumer group may lose the messages after the last one that it has read, as a deleted one may
+     * @param isIgnored tests whether a consumer group may lose the messages after the last one that it has received, as a deleted one may
      */
     public OffsetSet readByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
         OffsetSet read = acknowledgedByAllOutOfOrder(slowest, isIgnored);
@@ -1364,6 +1386,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
         Group(StoredGroup stored) {
             this.stored = stored;
+        }
+
+        Map<Integer, AppliedQueue> queuesOf(int topicId) {
+            return queuesByTopicId.getOrDefault(topicId, Map.of());
         }
 
         void persistFilters(StateStore.Batch batch) {

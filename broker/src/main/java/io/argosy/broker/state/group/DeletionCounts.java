@@ -326,6 +326,10 @@ public final class DeletionCounts {
         return changed;
     }
 
+    long firstOffsetCountedBeforeGaps(StoredQueue queue, Map<Integer, AppliedQueue> queues) {
+        return Math.max(firstUncountedOffset(queue), progressOf(queues, queue).readEndOffset());
+    }
+
     /** Some of these messages may stay for other consumer groups, but a message that is counted must not be delivered too. */
     private void countAndSkipAfterLastRead(AppliedQueue queue, QueueDeletion deletion) {
         countUpToMinOffset(queue.key, queue.progress);

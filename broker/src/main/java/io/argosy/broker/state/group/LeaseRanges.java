@@ -36,6 +36,11 @@ public final class LeaseRanges {
         return rangesByEnd.isEmpty();
     }
 
+    /** Returns the offset after the last lease; 0 if there is none. */
+    long endOffset() {
+        return rangesByEnd.isEmpty() ? 0 : rangesByEnd.lastKey();
+    }
+
     /** Returns the range that contains the offset, or else the next one. */
     private @Nullable Range atOrAfter(long offset) {
         Map.Entry<Long, Range> entry = rangesByEnd.higherEntry(offset);

@@ -210,9 +210,9 @@ public final class QueueProgress {
         return usesCommittedOffset() ? new OffsetSet() : acked.aboveBaseOffset();
     }
 
-    /** Returns the offset after the last read message. */
+    /** Returns the offset after the last message that was read or delivered. */
     long readEndOffset() {
-        return Math.max(firstUnreadOffset(), readOutOfOrder().endOffset());
+        return Math.max(Math.max(firstUnreadOffset(), readOutOfOrder().endOffset()), leases.endOffset());
     }
 
     /** Returns whether any message at or above the offset was delivered, acknowledged or committed. */

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.ProposeResult;
 import java.util.ArrayList;
@@ -44,6 +45,22 @@ class SeekTest {
         f.advanceTime(60_000);
         int other = held.ids().indexOf("M1-1");
         assertThat(f.ackCode("g", held.handle(other))).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void leaderDeliversNoMessageThatWasCountedAsLostBeforeAGap() {
+        f.publish(0, 1);
+        assertThat(f.call("c1", pushRequest("g")).ids()).containsExactly("M0-0");
+        f.advanceTime(1000);
+        f.publish(0, 4);
+
+        var gapEnd = new DeleteBefore.StartOffset(TOPIC_ID, 0, 3);
+        f.groupTable.beforeDeletion(
+                TOPIC_ID, Map.of(0, 3L), new DeleteBefore(1, List.of(gapEnd), DeleteBefore.Cause.ACKNOWLEDGED));
+        f.loop.runUntilIdle();
+
+        assertThat(f.progress(0).isAcked(0)).as("the delivered message").isFalse();
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-3", "M0-4");
     }
 
     @Test

@@ -14,7 +14,10 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -194,6 +197,55 @@ class FinishedMessagesTest extends GatedHistoryFixture {
                 .toList();
         assertThat(deliverable).startsWith(0L).hasSizeLessThan(400);
         assertThat(9 + deliverable.size() + lostCount("absent")).isEqualTo(500);
+    }
+
+    @Test
+    void deliveredMessagesOfAnExpiredConsumerGroupStayBetweenTheGaps() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        sendAcknowledged("workers", jobs, 10);
+        acknowledge("absent", jobs, 0, 5);
+        change("absent", jobs, new ProgressChange.Leased(5, 2, new Lease(1, 0, 1, "crashed", 0, false)));
+        expiredGroups.add("absent");
+
+        sendAcknowledged("workers", jobs, 490);
+
+        assertThat(offsets(jobs)).startsWith(0L, 5L, 6L).doesNotContain(7L);
+    }
+
+    @Test
+    void gapsFromBeforeAConsumerGroupStartedAreNotItsLoss() {
+        int jobs = topicWithFailingMessage(DELETE_OLDEST);
+        sendAcknowledged("workers", jobs, 500);
+        change("absent", jobs, new ProgressChange.Opened(0));
+        expiredGroups.add("absent");
+        int stored = offsets(jobs).size();
+
+        sendAcknowledged("workers", jobs, 500);
+
+        var lag =
+                leader.groupTable.group("absent").orElseThrow().queues().get(0).unreadCount();
+        assertThat(lostCount("absent") + lag).isEqualTo(stored + 500);
+    }
+
+    @Test
+    void deadLetterQueueWithManyGapsGetsFurtherOnes() {
+        int letters = createTopic("%DLQ%payers", DELETE_OLDEST);
+        String redrive = topic(letters).redriveConsumerGroup().orElseThrow();
+        change(redrive, letters, new ProgressChange.Opened(0));
+        change("absent", letters, new ProgressChange.PullCommitted(0));
+        expiredGroups.add("absent");
+        for (long first = 0; first < 3L * DeleteBefore.GAPS_MAX * 10; first += 100) {
+            leader.commit(batch(letters, 0, 100, 200));
+            List<QueueChange> changes = LongStream.range(0, 10)
+                    .mapToObj(i -> leader.queues.maxOffset(letters, 0) - 99 + 10 * i)
+                    .map(offset -> new QueueChange(
+                            new GroupQueueKey(redrive, letters, 0), new ProgressChange.Acked(offset, 9)))
+                    .toList();
+            leader.commit(new UpdateConsumerProgress(now(), List.of(redrive), changes));
+            assertThat(rejection(letters)).isEmpty();
+        }
+
+        assertThat(offsets(letters)).startsWith(0L, 10L, 20L).hasSizeLessThan(DeleteBefore.GAPS_MAX * 20);
     }
 
     @Test
