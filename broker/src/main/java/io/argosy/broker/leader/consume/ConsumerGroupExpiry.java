@@ -195,10 +195,11 @@ public final class ConsumerGroupExpiry {
 
     /** Returns whether the consumer group has settings, a position that matters, or losses that operators must see. */
     private boolean mustBeKept(String group) {
-        boolean readsRefuseTopic = groups.topicIdsOf(group).stream()
+        // The lag and the losses in a deleted topic are hidden until it is restored.
+        boolean readsRefuseOrDeletedTopic = groups.topicIdsOf(group).stream()
                 .flatMap(topicId -> topics.topicIncludingDeleted(topicId).stream())
-                .anyMatch(topic -> topic.whenFull() == FullLogPolicy.REFUSE);
-        return readsRefuseTopic
+                .anyMatch(topic -> topic.whenFull() == FullLogPolicy.REFUSE || topic.isDeleted());
+        return readsRefuseOrDeletedTopic
                 || groups.settings(group).differsFromDefaults(clock.millis())
                 || !groups.stagedQueues(group).isEmpty()
                 || groups.hasReadRetainedMessages(group)

@@ -131,7 +131,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     private void measure(RetentionCheck check) {
         measuredTopics = Set.copyOf(state.topics().allIncludingDeleted());
-        SpacePolicy policy = dependencies.space().refresh();
+        SpacePolicy policy = dependencies.space().refreshWithAllOrigins(check.isCurrent());
         Map<TopicView, Long> compactable = new LinkedHashMap<>();
         for (TopicBacklog backlog : policy.backlogs()) {
             TopicView topic = backlog.topic();
@@ -309,18 +309,30 @@ final class HistoryRetention implements RetentionCheck.Handler {
                         .beforeTrim(losses, gate::isTooFullForDeadLettering, () -> done.complete(null)))
                 .thenCompose(done -> {
                     // Dead-lettering takes seconds, in which an operator may have changed a topic to keep its messages.
-                    if (offsets.stream()
-                            .mapToInt(StartOffset::topicId)
-                            .distinct()
-                            .anyMatch(id -> state.topics()
-                                    .topicIncludingDeleted(id)
-                                    .filter(measuredTopics::contains)
-                                    .isEmpty())) {
+                    if (hasChangedTopic(offsets) || (cause == DeleteBefore.Cause.SPACE && hasNewlyProtectedTopic())) {
                         throw new JobSteps.InterruptedJobException("a topic has changed");
                     }
                     return deletions.propose(offsets, cause);
                 })
                 .thenRun(() -> measure(check));
+    }
+
+    private boolean hasChangedTopic(List<StartOffset> offsets) {
+        return offsets.stream()
+                .mapToInt(StartOffset::topicId)
+                .distinct()
+                .anyMatch(id -> state.topics()
+                        .topicIncludingDeleted(id)
+                        .filter(measuredTopics::contains)
+                        .isEmpty());
+    }
+
+    /** Such a topic also protects its dead letters and retries. */
+    private boolean hasNewlyProtectedTopic() {
+        return measuredTopics.stream()
+                .filter(measured -> !TopicBacklog.hasUndeletableMessages(measured))
+                .flatMap(measured -> state.topics().topic(measured.topicId()).stream())
+                .anyMatch(TopicBacklog::hasUndeletableMessages);
     }
 
     private CompletableFuture<Void> drop(Iterator<HistoryFile> files) {

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,8 +78,7 @@ final class MessageOrigins {
     /** Returns by the ID of the origin topic which fraction of the unread bytes it has. An origin with an unread message is present. */
     synchronized Map<Integer, Double> fractions(TopicBacklog backlog) {
         TopicView topic = backlog.topic();
-        long[] endOffsets = new long[topic.queueCount()];
-        Arrays.setAll(endOffsets, queueId -> scanner.state().queues().maxOffset(topic.topicId(), queueId));
+        long[] endOffsets = endOffsetsOf(topic);
         forgetReadMessages(backlog, endOffsets);
         examineNewMessages(topic, endOffsets);
         Map<Integer, Double> weights = new TreeMap<>();
@@ -100,6 +100,31 @@ final class MessageOrigins {
         double total = sum(weights);
         weights.replaceAll((origin, weight) -> weight / total);
         return weights;
+    }
+
+    private long[] endOffsetsOf(TopicView topic) {
+        long[] endOffsets = new long[topic.queueCount()];
+        Arrays.setAll(endOffsets, queueId -> scanner.state().queues().maxOffset(topic.topicId(), queueId));
+        return endOffsets;
+    }
+
+    /** Examines the present messages, up to an unreadable one, and returns whether it has read any. Measurements can run in between. */
+    boolean examineRemaining(TopicView topic, BooleanSupplier isWanted) {
+        long[] endOffsets = endOffsetsOf(topic);
+        boolean hasRead = false;
+        while (isWanted.getAsBoolean() && examineNextMessages(topic, endOffsets)) {
+            hasRead = true;
+        }
+        return hasRead;
+    }
+
+    private synchronized boolean examineNextMessages(TopicView topic, long[] endOffsets) {
+        if (endOffsets.length != nextOffsets.length) {
+            return false;
+        }
+        long before = unexaminedCount(endOffsets);
+        examineNewMessages(topic, endOffsets);
+        return unexaminedCount(endOffsets) < before;
     }
 
     private void forgetReadMessages(TopicBacklog backlog, long[] endOffsets) {

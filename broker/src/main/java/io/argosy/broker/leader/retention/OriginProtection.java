@@ -11,14 +11,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
  * Gives dead letters and retries the protection of the topics that they came from (ADR 112). While such a topic has an unread message of
  * an origin with undeletable messages, all its unread messages are undeletable, and each counts against the share of its origin.
- * Thread-safe.
+ * If the topic has a protection of its own, only protected origins pay. Thread-safe.
  */
 final class OriginProtection {
 
@@ -40,11 +42,10 @@ final class OriginProtection {
         this.currentProtection = currentProtection;
     }
 
-    /** Returns whether the topic holds dead letters or retries, and has no protection of its own. */
+    /** Returns whether the topic holds dead letters or retries. */
     static boolean appliesTo(TopicView topic) {
         return (ResourceNames.isDlqTopic(topic.name()) || ResourceNames.isRetryTopic(topic.name()))
-                && !topic.isDeleted()
-                && !TopicBacklog.hasUndeletableMessages(topic);
+                && !topic.isDeleted();
     }
 
     void retainTopics(Set<Integer> topicIds) {
@@ -68,22 +69,70 @@ final class OriginProtection {
                     topic.topicId(), id -> new MessageOrigins(scanner.get(), this::mayBeProtectedOnPeer));
             lastFractionsByTopicId.put(topic.topicId(), origins.fractions(backlog));
         }
-        String group = groupOf(topic.name());
-        List<Charge> charges = new ArrayList<>();
-        boolean isProtected = false;
-        for (Map.Entry<Integer, Double> part : lastFractionsByTopicId
-                .getOrDefault(topic.topicId(), ALL_UNEXAMINED)
-                .entrySet()) {
-            Optional<TopicView> origin = part.getKey() == MessageOrigins.UNEXAMINED
-                    ? protectedTopicOf(group)
-                    : state.topics().topic(part.getKey());
-            boolean mayBeProtectedOnPeer = part.getKey() == MessageOrigins.PROTECTED_ON_PEER && hasPeers();
-            isProtected |=
-                    mayBeProtectedOnPeer || origin.filter(this::hasProtection).isPresent();
-            TopicView payer = origin.filter(found -> paysFor(found, topic)).orElse(topic);
-            charges.add(new Charge(payer, Math.round(part.getValue() * backlog.unreadBytes())));
+        Map<Integer, Double> fractions =
+                new TreeMap<>(lastFractionsByTopicId.getOrDefault(topic.topicId(), ALL_UNEXAMINED));
+        Optional<TopicView> assumedOrigin = fractions.remove(MessageOrigins.UNEXAMINED) == null
+                ? Optional.empty()
+                : protectedTopicOf(groupOf(topic.name()));
+        if (fractions.isEmpty()) {
+            return assumedOrigin.map(origin -> new Charge(origin, backlog.unreadBytes())).stream()
+                    .toList();
         }
-        return isProtected ? charges : List.of();
+        List<Charge> charges = chargesOfExamined(backlog, fractions);
+        if (TopicBacklog.hasUndeletableMessages(topic)) {
+            return charges.stream()
+                    .filter(charge -> charge.isPaid() && hasProtection(charge.payer()))
+                    .toList();
+        }
+        if (fractions.keySet().stream().anyMatch(this::protects)) {
+            return charges;
+        }
+        // A protected message may follow, but no topic is rejected for a guess that the examined messages contradict.
+        return assumedOrigin.isPresent() ? List.of(new Charge(topic, 0)) : List.of();
+    }
+
+    /** The unexamined messages are assumed to be like the examined ones. */
+    private List<Charge> chargesOfExamined(TopicBacklog backlog, Map<Integer, Double> fractions) {
+        TopicView holder = backlog.topic();
+        double examined =
+                fractions.values().stream().mapToDouble(Double::doubleValue).sum();
+        List<Charge> charges = new ArrayList<>();
+        fractions.forEach((originId, fraction) -> {
+            TopicView payer = state.topics()
+                    .topic(originId)
+                    .filter(origin -> paysFor(origin, holder))
+                    .orElse(holder);
+            charges.add(new Charge(payer, Math.round(fraction / examined * backlog.unreadBytes())));
+        });
+        return charges;
+    }
+
+    private boolean protects(int originId) {
+        if (originId == MessageOrigins.PROTECTED_ON_PEER) {
+            return hasPeers();
+        }
+        return state.topics().topic(originId).filter(this::hasProtection).isPresent();
+    }
+
+    /**
+     * Examines the messages that a measurement has left, if any topic could protect them. Returns whether it has read any, so that the
+     * measurement is outdated. Blocks on the disk.
+     */
+    boolean examineRemaining(List<TopicBacklog> backlogs, BooleanSupplier isWanted) {
+        if (!hasPeers()
+                && backlogs.stream().noneMatch(backlog -> TopicBacklog.hasUndeletableMessages(backlog.topic()))) {
+            return false;
+        }
+        boolean hasRead = false;
+        for (TopicBacklog backlog : backlogs) {
+            int topicId = backlog.topic().topicId();
+            MessageOrigins origins = originsByTopicId.get(topicId);
+            if (origins != null
+                    && lastFractionsByTopicId.getOrDefault(topicId, Map.of()).containsKey(MessageOrigins.UNEXAMINED)) {
+                hasRead |= origins.examineRemaining(backlog.topic(), isWanted);
+            }
+        }
+        return hasRead;
     }
 
     /** Returns the unread bytes of a dead-letter or retry topic that came from the origin, as last examined. */
@@ -95,6 +144,7 @@ final class OriginProtection {
 
     boolean protectsPendingOf(TopicBacklog backlog) {
         return backlog.pendingBytes() > 0
+                && !TopicBacklog.hasUndeletableMessages(backlog.topic())
                 && protectedTopicOf(groupOf(backlog.topic().name())).isPresent();
     }
 

@@ -32,6 +32,10 @@ public final class SendLimits {
     private final SharedBudget budget;
     private final long totalBytes;
     private final long totalBytesMax;
+
+    /** The part of the reserves that {@link #totalBytes} omits. A lack of space never deletes it either. */
+    private final long furtherReservedBytes;
+
     private final ProtectedCopies copies;
     private final Map<Integer, Long> bytesByTopic = new HashMap<>();
     private final Map<String, Long> bytesByNamespace = new HashMap<>();
@@ -45,9 +49,8 @@ public final class SendLimits {
         this.reserves = limits.effectiveReserves(reserved);
         Map<Integer, String> namespaces = new HashMap<>();
         for (TopicBacklog backlog : backlogs) {
-            List<Charge> charges = backlog.charges().isEmpty()
-                    ? List.of(new Charge(backlog.topic(), backlog.ownShareBytes()))
-                    : backlog.charges();
+            List<Charge> charges = new ArrayList<>(backlog.charges());
+            charges.add(new Charge(backlog.topic(), backlog.ownShareBytes()));
             for (Charge charge : charges) {
                 String namespace = limits.namespaceOf(charge.payer());
                 namespaces.put(charge.payer().topicId(), namespace);
@@ -64,6 +67,9 @@ public final class SendLimits {
         this.totalBytesMax = (long) (THRESHOLDS.undeletable() * limits.limitBytes()) - copies.pendingBytes();
         long reservedBytes =
                 reserves.values().stream().mapToLong(Long::longValue).sum();
+        this.furtherReservedBytes = reserves.entrySet().stream()
+                .mapToLong(reserve -> Math.max(0, reserve.getValue() - bytesByTopic.getOrDefault(reserve.getKey(), 0L)))
+                .sum();
         this.budget = limits.divideBudgetAmongTopics(
                 limits.hasHistoryFiles() ? totalBytesMax - reservedBytes : limits.poolBytes(), uses);
     }
@@ -117,7 +123,8 @@ public final class SendLimits {
         String rejects =
                 "topic " + holder.name() + " rejects new messages, because undeletable messages fill the storage";
         String advice = "; redrive or delete dead letters, or ask an operator to raise ";
-        if (totalBytes >= totalBytesMax && copies.bytes() > COPIES_RATIO_MIN * limits.limitBytes()) {
+        if (totalBytes + furtherReservedBytes >= totalBytesMax
+                && copies.bytes() > COPIES_RATIO_MIN * limits.limitBytes()) {
             return Optional.of(rejects + advice + "raft.maxBytes");
         }
         String namespace = limits.namespaceOf(holder);

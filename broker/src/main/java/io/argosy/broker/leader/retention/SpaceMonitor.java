@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -95,11 +96,17 @@ public final class SpaceMonitor {
     }
 
     /**
-     * Measures all topics now. A deletion must use this method. Call it only on the leader. The policy has the limit that the leader
+     * Measures all topics now. Call it only on the leader. The policy has the limit that the leader
      * must store, which is a lower {@code raft.maxBytes} even during its grace period, if that does no harm.
      */
     public SpacePolicy refresh() {
         return refreshWith(backlogs.measureAll());
+    }
+
+    /** Like {@link #refresh}, but first reads the origins of all dead letters and retries, which can take minutes after a restart. */
+    SpacePolicy refreshWithAllOrigins(BooleanSupplier isWanted) {
+        List<TopicBacklog> all = backlogs.measureAll();
+        return refreshWith(backlogs.origins().examineRemaining(all, isWanted) ? backlogs.measureAll() : all);
     }
 
     private SpacePolicy refreshWith(List<TopicBacklog> all) {

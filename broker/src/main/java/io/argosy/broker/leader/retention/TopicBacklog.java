@@ -87,7 +87,11 @@ public record TopicBacklog(
 
     /** Returns the bytes that count against the topic's share by its own settings. Nothing can reject a pending message when it is due. */
     long ownShareBytes() {
-        return hasUndeletableMessages(topic) ? undeletableBytes() + pendingBytes : 0;
+        if (!hasUndeletableMessages(topic)) {
+            return 0;
+        }
+        long chargedBytes = charges.stream().mapToLong(Charge::bytes).sum();
+        return Math.max(0, undeletableBytes() - chargedBytes) + pendingBytes;
     }
 
     /**

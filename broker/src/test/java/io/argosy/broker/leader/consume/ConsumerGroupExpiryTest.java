@@ -166,6 +166,16 @@ final class ConsumerGroupExpiryTest {
     }
 
     @Test
+    void offsetsAreKeptWhileTheirTopicCanBeRestored() {
+        storeUnreadMessage();
+        leader.commit(new DeleteTopic(1, leader.topics.topic(1).orElseThrow().name(), Long.MAX_VALUE));
+
+        advanceTime(Duration.ofDays(30));
+
+        assertThat(expiredGroups).isEmpty();
+    }
+
+    @Test
     void returningConsumerGroupIsProtectedFromItsFirstProgress() {
         storeUnreadMessage();
         advanceTime(Duration.ofDays(8));

@@ -53,7 +53,11 @@ class NeededMessagesTest extends GatedHistoryFixture {
     }
 
     private void storeCopy(int holder, String origin) {
-        Message.Builder copy = Message.newBuilder().setBody(ByteString.copyFrom(new byte[MESSAGE_BYTES - 100]));
+        storeCopy(holder, origin, MESSAGE_BYTES - 100);
+    }
+
+    private void storeCopy(int holder, String origin, int bodyBytes) {
+        Message.Builder copy = Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes]));
         if (topic(holder).name().equals(DEAD_LETTERS)) {
             copy.putUserProperties(DeadLetterProperties.ORIGIN_TOPIC, origin);
         } else {
@@ -131,6 +135,68 @@ class NeededMessagesTest extends GatedHistoryFixture {
         assertThat(offer(ledger, 50)).isEqualTo(50);
         acknowledge("%REDRIVE%payers", holder, 0, 1);
         assertThat(rejection(clicks)).isEmpty();
+    }
+
+    @Test
+    void deadLetterQueueWithItsOwnProtectionStillRejectsOnlyItsOrigin() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, 1, TopicLimits.RETENTION_FOREVER, DELETE_OLDEST);
+
+        assertThat(fail(ledger, holder, 500)).isBetween(290, 315);
+
+        assertThat(rejection(ledger).orElseThrow()).contains("dead letters");
+        assertThat(rejection(holder)).isEmpty();
+    }
+
+    @Test
+    void retentionExaminesAllDeadLettersBeforeItCuts() {
+        createTopic("ledger", REFUSE);
+        int holder = createLargeDeadLetterQueue();
+        storeCopy(holder, "ledger");
+
+        retention.check();
+
+        assertThat(startOffset(holder)).isZero();
+    }
+
+    @Test
+    void unexaminedDeadLettersAreChargedLikeTheExaminedOnes() {
+        change("payers", createTopic("ledger", REFUSE), new ProgressChange.Opened(0));
+
+        TopicBacklog measured = backlog(createLargeDeadLetterQueue());
+
+        assertThat(measured.undeletableBytes()).isEqualTo(measured.unreadBytes());
+        assertThat(measured.charges()).allMatch(charge -> charge.bytes() == 0);
+    }
+
+    /** One measurement examines only a part of it. */
+    private int createLargeDeadLetterQueue() {
+        createTopic("clicks", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        for (int i = 0; i < 90; i++) {
+            storeCopy(holder, "clicks", 1 << 20);
+        }
+        return holder;
+    }
+
+    @Test
+    void originThatBecomesProtectedBeforeAPlannedCutSavesItsDeadLetters() {
+        createTopic("ledger", DELETE_OLDEST);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        for (int i = 0; i < 400; i++) {
+            storeCopy(holder, "ledger");
+        }
+        beforeDeletion = (losses, full, then) -> {
+            leader.commit(new ConfigureTopic(
+                    now(), "ledger", TopicSettings.NONE.withRetention(TopicLimits.RETENTION_FOREVER)));
+            then.run();
+        };
+        retention = leader.retention(
+                LogCapacity.fixed(LIMIT_BYTES), LIMIT_BYTES / 32, group -> false, beforeDeletion, leader.clock);
+
+        settle();
+
+        assertThat(messages(holder)).hasSize(400);
     }
 
     @Test

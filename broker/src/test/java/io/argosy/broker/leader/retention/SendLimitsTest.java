@@ -99,6 +99,17 @@ class SendLimitsTest extends SpaceFixture {
     }
 
     @Test
+    void copiesLeaveTheReservesOfOtherTopicsFree() {
+        Topic ledger = new Topic("ledger", 0, 5_000);
+        ledger.refuses = true;
+        new Topic("settlements", 1_000, 0).reserveBytes = 1_000;
+        Topic holder = new Topic("%DLQ%payers", 0, 0);
+
+        assertThat(copyRejection(ledger, holder, 1_999)).isEmpty();
+        assertThat(copyRejection(ledger, holder, 2_000)).isPresent();
+    }
+
+    @Test
     void backlogAboveTheBudgetLeavesALittleSpaceForTheMessagesThatFail() {
         Topic ledger = new Topic("ledger", 0, 8_200);
         ledger.refuses = true;
@@ -143,7 +154,7 @@ class SendLimitsTest extends SpaceFixture {
     private Optional<String> copyRejection(Topic origin, Topic holder, long copiedBytes) {
         TopicBacklog copies =
                 holder.backlog().withProtection(List.of(new TopicBacklog.Charge(origin.view(), copiedBytes)), false);
-        return new SendLimits(limits(), List.of(), List.of(origin.backlog(), copies))
+        return new SendLimits(limits(), topics.stream().map(Topic::view).toList(), List.of(origin.backlog(), copies))
                 .copyRejectionReason(holder.view(), true);
     }
 
