@@ -3,9 +3,17 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.ListDeletedRequest;
 import io.argosy.proto.v1.PendingRetries;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.server.remoting.RemotingSocket.Stored;
@@ -14,10 +22,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The count of the messages that a remoting consumer has returned for a retry. */
+/** The count and the deletion of the messages that a remoting consumer has returned for a retry. */
 @LongRun
 final class PendingRetriesTest {
 
@@ -58,6 +67,114 @@ final class PendingRetriesTest {
             assertThat(describeGroup(cluster).getName()).isEqualTo("billing");
             assertThat(describeGroup(cluster).hasPendingRetries()).isFalse();
         }
+    }
+
+    @Test
+    void retriesAreDeletedAndRestoredWithTheirConsumerGroup() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1)) {
+            produceAndSendBackForRetry(cluster, ONE_SECOND_DELAY_LEVEL, TWO_HOURS_DELAY_LEVEL);
+            awaitRetryCounts(cluster, 1, 1);
+            request(cluster, COMMIT_OFFSET, Map.of("topic", "%RETRY%billing", "commitOffset", "1"));
+            awaitRetryCounts(cluster, 1, 0);
+            var admin = cluster.admin(cluster.awaitLeader());
+            var deletion = DeleteGroupRequest.newBuilder().setName("billing").build();
+
+            awaitOk(() -> admin.deleteGroup(deletion).getStatus());
+            assertThat(hasRetryTopic(cluster)).isFalse();
+
+            int id = admin.listDeleted(
+                            ListDeletedRequest.newBuilder().setGroups(true).build())
+                    .getDeleted(0)
+                    .getId();
+            awaitOk(() -> admin.undeleteGroup(UndeleteRequest.newBuilder()
+                            .setName("billing")
+                            .setId(id)
+                            .build())
+                    .getStatus());
+            awaitRetryCounts(cluster, 1, 0);
+
+            awaitOk(() -> admin.deleteGroup(
+                            deletion.toBuilder().setForGood(true).build())
+                    .getStatus());
+            request(cluster, COMMIT_OFFSET, Map.of("commitOffset", "2"));
+            await().untilAsserted(
+                            () -> assertThat(describeGroup(cluster).getName()).isEqualTo("billing"));
+            assertThat(describeGroup(cluster).getPendingRetries()).isEqualTo(PendingRetries.getDefaultInstance());
+        }
+    }
+
+    @Test
+    void retryTopicIsDeletedWhereItsConsumerGroupHasNoOffsets() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1)) {
+            request(cluster, SEND_MESSAGE, Map.of("producerGroup", "p", "topic", "%RETRY%billing"));
+            var deletion = DeleteGroupRequest.newBuilder().setName("billing").build();
+
+            awaitOk(() ->
+                    cluster.admin(cluster.awaitLeader()).deleteGroup(deletion).getStatus());
+
+            assertThat(hasRetryTopic(cluster)).isFalse();
+        }
+    }
+
+    @Test
+    void forgettingTheRetryTopicLeavesProcessedRetriesRead() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1)) {
+            produceAndSendBackForRetry(cluster, ONE_SECOND_DELAY_LEVEL);
+            awaitRetryCounts(cluster, 0, 1);
+            request(cluster, COMMIT_OFFSET, Map.of("topic", "%RETRY%billing", "commitOffset", "1"));
+            awaitRetryCounts(cluster, 0, 0);
+            var admin = cluster.admin(cluster.awaitLeader());
+
+            awaitOk(() -> admin.forgetTopic(ForgetTopicRequest.newBuilder()
+                            .setGroup("billing")
+                            .setTopic("%RETRY%billing")
+                            .build())
+                    .getStatus());
+            assertThat(describeGroup(cluster).getPendingRetries().getDue()).isZero();
+
+            int id = admin.listDeleted(ListDeletedRequest.getDefaultInstance())
+                    .getDeleted(0)
+                    .getId();
+            awaitOk(() -> admin.undeleteTopic(UndeleteRequest.newBuilder()
+                            .setName("%RETRY%billing")
+                            .setId(id)
+                            .build())
+                    .getStatus());
+            awaitRetryCounts(cluster, 0, 0);
+        }
+    }
+
+    @Test
+    void seekToTheEndOfTheRetryTopicReleasesRetriesThatWereNeverPulled() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1)) {
+            produceAndSendBackForRetry(cluster, ONE_SECOND_DELAY_LEVEL);
+            awaitRetryCounts(cluster, 0, 1);
+            var seek = SeekGroupRequest.newBuilder()
+                    .setGroup("billing")
+                    .setTopic("%RETRY%billing")
+                    .setEarliest(false)
+                    .build();
+
+            awaitOk(() -> cluster.admin(cluster.awaitLeader()).seekGroup(seek).getStatus());
+
+            awaitRetryCounts(cluster, 0, 0);
+        }
+    }
+
+    /** A new leader rejects changes of a consumer group until its consumers have had time to reconnect. */
+    private static void awaitOk(Callable<AdminStatus> change) {
+        await().untilAsserted(() -> {
+            AdminStatus status = change.call();
+            assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        });
+    }
+
+    private static boolean hasRetryTopic(LocalCluster cluster) throws Exception {
+        return cluster.admin(cluster.awaitLeader())
+                .describeTopic(DescribeTopicRequest.newBuilder()
+                        .setName("%RETRY%billing")
+                        .build())
+                .hasTopic();
     }
 
     private static void produceAndSendBackForRetry(LocalCluster cluster, String... delayLevels) throws IOException {

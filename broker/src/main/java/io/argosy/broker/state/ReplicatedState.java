@@ -22,6 +22,7 @@ import io.argosy.broker.state.saved.SavedMessageTable;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.RetryTopics;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import java.util.List;
@@ -51,6 +52,10 @@ public record ReplicatedState(
 
     public SavedMessageTable savedMessages() {
         return queues.savedMessages();
+    }
+
+    public RetryTopics retryTopics() {
+        return new RetryTopics(topics, features::isOn);
     }
 
     public HistoryTable history() {
@@ -83,6 +88,7 @@ public record ReplicatedState(
         queues.setExactExpiryCondition(() -> features.isOn(Feature.DELETION_COUNTS));
         queues.beforeDeletion(progress::beforeDeletion);
         queues.cutOffsets().setLossCounter(() -> features.isOn(Feature.SKIP_FLOORS), progress::startOfCountedLoss);
+        progress.setRetryTopics(new RetryTopics(topics, features::isOn));
         topics.onDelete(progress::onTopicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
         topics.onTopicExtended(progress::onTopicExtendedToBrokerGroup);

@@ -1,6 +1,7 @@
 package io.argosy.broker.state;
 
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.pending.PendingMessageTable.Totals;
 import io.argosy.broker.state.topic.TopicView;
@@ -32,6 +33,16 @@ public record RetryCounts(long notYetDue, long dueUnacked, long totalEnqueued) {
                 .topic(ResourceNames.RETRY_PREFIX + group)
                 .map(topic -> inTopic(state, topic, progress))
                 .orElseGet(() -> new RetryCounts(0, 0, 0)));
+    }
+
+    /** Returns whether deleting the consumer group would delete unprocessed retries, which its lag may not include. */
+    public static boolean wouldBeDeletedWith(ReplicatedState state, String group) {
+        List<QueueView> progress =
+                state.consumerGroups().group(group).map(GroupView::queues).orElse(List.of());
+        return state.retryTopics()
+                .of(group)
+                .filter(topic -> inTopic(state, topic, progress).pending() > 0)
+                .isPresent();
     }
 
     private static RetryCounts inTopic(ReplicatedState state, TopicView topic, List<QueueView> progress) {

@@ -158,7 +158,14 @@ public final class SharedSubscriptions {
         }
         log.info("another broker group has removed a copied subscription group={} topic={}", group, copy.topic.name());
         var ended = new CompletableFuture<Void>();
-        if (groups.topicIdsOf(group).size() == 1 && !groups.settings(group).differsFromDefaults(shared.nowMillis())) {
+        // The deletion of a consumer group would take its retries with it.
+        boolean hasRetryTopic = shared.dependencies()
+                .topics()
+                .topic(ResourceNames.RETRY_PREFIX + group)
+                .isPresent();
+        if (groups.topicIdsOf(group).size() == 1
+                && !hasRetryTopic
+                && !groups.settings(group).differsFromDefaults(shared.nowMillis())) {
             admin.deleteGroup(group, 0, removedMillis, outcome -> ended.complete(null));
         } else {
             admin.deleteOffsets(group, copy.topic.topicId(), removedMillis, outcome -> ended.complete(null));

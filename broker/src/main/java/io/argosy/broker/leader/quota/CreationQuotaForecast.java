@@ -76,8 +76,9 @@ public final class CreationQuotaForecast {
         topics.remove(name);
     }
 
-    public void deleteGroup(String name) {
-        if (!quotas.hasRetryOrDlqTopic(name)) {
+    /** @param withRetryTopic whether its retry topic is deleted too */
+    public void deleteGroup(String name, boolean withRetryTopic) {
+        if (!(withRetryTopic ? quotas.hasDlqTopic(name) : quotas.hasRetryOrDlqTopic(name))) {
             groups.remove(name);
         }
     }

@@ -185,8 +185,11 @@ public record CreationQuotas(
     }
 
     boolean hasRetryOrDlqTopic(String group) {
-        return topics.topic(ResourceNames.RETRY_PREFIX + group).isPresent()
-                || topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group).isPresent();
+        return topics.topic(ResourceNames.RETRY_PREFIX + group).isPresent() || hasDlqTopic(group);
+    }
+
+    boolean hasDlqTopic(String group) {
+        return topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group).isPresent();
     }
 
     private Set<String> namesOf(String user, Resource resource) {

@@ -230,7 +230,7 @@ final class ChangeSimulation {
         Optional<String> problem = dependencies.leader().noEffectExplainer().explainConsumersStillReconnecting(name);
         if (problem.isEmpty()) {
             deletedGroups.add(name);
-            quotas.deleteGroup(name);
+            quotas.deleteGroup(name, dependencies.state().retryTopics().of(name).isPresent());
         }
         return problem;
     }

@@ -6,6 +6,7 @@ import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -53,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -347,7 +349,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     void deleteGroup(DeleteGroupRequest request, AdminCall<DeleteGroupResponse> call) {
         String name = request.getName();
-        boolean stored = groupTable().group(name).isPresent();
+        boolean stored = groupTable().group(name).isPresent()
+                || dependencies.state().retryTopics().of(name).isPresent();
         if (!stored && !dependencies.leader().consumerGroups().isRecordedAsBroadcast(name)) {
             call.end(noSuchGroup(name));
             return;
@@ -411,6 +414,16 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     private void deleteOffsetsAfterProgressApplied(
             String group, String topic, IntPredicate queueIds, AdminCall<ForgetTopicResponse> call) {
+        Optional<TopicView> retries = dependencies
+                .state()
+                .retryTopics()
+                .of(group)
+                .filter(own -> own.name().equals(topic));
+        if (retries.isPresent()
+                && IntStream.range(0, retries.get().queueCount()).allMatch(queueIds)) {
+            deleteRetryTopic(group, retries.get(), call);
+            return;
+        }
         Optional<GroupView> found = groupTable().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));
@@ -430,14 +443,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     + "; run 'argosy group describe' to list its topics"));
             return;
         }
-        GroupSubscriptions subscriptions =
-                dependencies.leader().clients().subscriptionsByGroup().get(group);
-        if (subscriptions != null && subscriptions.subscribesTo(topic)) {
-            call.end(AdminResponses.failedPrecondition("consumer group " + group + " is still reading topic " + topic
-                    + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
-            return;
-        }
-        if (rejectIfMembersNotYetKnown(dependencies, group, call)) {
+        if (rejectIfStillReading(group, topic, call)) {
             return;
         }
         Consumer<Outcome<?>> respond =
@@ -454,6 +460,34 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
         dependencies.leader().remotingGroups().discardCommits(group, id -> id == topicId.get());
         dependencies.consumeService().admin().deleteOffsets(group, topicId.get(), respond);
+    }
+
+    private boolean rejectIfStillReading(String group, String topic, AdminCall<?> call) {
+        GroupSubscriptions subscriptions =
+                dependencies.leader().clients().subscriptionsByGroup().get(group);
+        if ((subscriptions != null && subscriptions.subscribesTo(topic))
+                || new TopicAndGroupStatistics(dependencies).isActiveRetryTopic(group, topic)) {
+            call.end(AdminResponses.failedPrecondition("consumer group " + group + " is still reading topic " + topic
+                    + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
+            return true;
+        }
+        return rejectIfMembersNotYetKnown(dependencies, group, call);
+    }
+
+    /** Without its consumer group's offsets, the processed retries of a retry topic would be unread, so the topic goes with them. */
+    private void deleteRetryTopic(String group, TopicView topic, AdminCall<ForgetTopicResponse> call) {
+        if (rejectIfStillReading(group, topic.name(), call)) {
+            return;
+        }
+        log.info("deleting the retry topic of a consumer group group={}", group);
+        long now = clock.millis();
+        call.propose(
+                new DeleteTopic(now, topic.name(), call.restorableUntil(false, now)),
+                Object.class,
+                applied -> ForgetTopicResponse.newBuilder()
+                        .setStatus(AdminResponses.OK)
+                        .setRetryTopicDeleted(true)
+                        .build());
     }
 
     private boolean hasOffset(GroupQueueKey queue) {

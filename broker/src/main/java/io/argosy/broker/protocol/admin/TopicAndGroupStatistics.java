@@ -126,7 +126,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .setInFlight(progress.inFlight())
                 .setSubscribed(reading.filter(read -> read.mightSubscribeTo(topic.name()))
                                 .isPresent()
-                        || isActiveRetryTopic(group, topic))
+                        || isActiveRetryTopic(group, topic.name()))
                 .setAllFailSinceMillis(waiting.map(BackoffStatus::sinceMillis).orElse(0L))
                 .setAllFailRefused(
                         waiting.filter(BackoffStatus::lastFailureWasNack).isPresent())
@@ -140,8 +140,8 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
     }
 
     /** Returns whether the topic is the retry topic of connected push consumers, whose recorded subscriptions omit it. */
-    private boolean isActiveRetryTopic(String group, TopicView topic) {
-        return topic.name().equals(ResourceNames.RETRY_PREFIX + group)
+    boolean isActiveRetryTopic(String group, String topic) {
+        return topic.equals(ResourceNames.RETRY_PREFIX + group)
                 && dependencies
                         .leader()
                         .remotingGroups()

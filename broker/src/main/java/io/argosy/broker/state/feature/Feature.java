@@ -248,6 +248,8 @@ public enum Feature {
     ABORT_REQUESTS(23, "a Kafka transaction across broker groups is aborted when its records must be deleted"),
     /** A full storage replaces acknowledged and aborted messages by gaps, and keeps the unread messages between them. */
     FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one"),
+    /** A retry topic is deleted, restored and purged with its consumer group. An older replica would keep it. */
+    RETRY_TOPIC_DELETION(23, "a retry topic is deleted and restored with its consumer group"),
     /** A replica passes several sends of a remoting client in one request. An older leader would treat them as a batch. */
     COMBINED_SENDS(23, "single sends of remoting clients share requests to the leader"),
     /** A file marks the segments that were passed to {@code sendfile}. An older replica would reuse them. */

@@ -23,6 +23,8 @@ import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.RetryTopics;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
@@ -51,6 +53,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The consumer groups and their progress (acknowledgements, leases and committed offsets), as applied on this replica.
@@ -83,6 +86,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
     private volatile BiPredicate<String, Integer> readByOffset = (group, topicId) -> false;
     private volatile BiConsumer<String, Integer> skipListener = (group, topicId) -> {};
+    private @Nullable RetryTopics retryTopics;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
@@ -210,9 +214,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     @Override
     public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         switch (Command.kindOf(payload)) {
-            case DELETE_GROUP -> delete(DeleteConsumerGroup.decode(payload));
+            case DELETE_GROUP -> deleteWithRetryTopic(DeleteConsumerGroup.decode(payload), entryTimeMillis);
             case DELETED_GROUP -> {
-                return restoreOrPurge(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
+                return restoreOrPurgeWithRetryTopic(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
             }
             case FORGET_TOPIC -> deleteTopicProgress(DeleteTopicProgress.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
@@ -285,6 +289,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     .filter(queue -> topicIds.test(queue.topicId()))
                     .forEach(unstager);
         }
+    }
+
+    /** Call it before the first entry is applied. */
+    public void setRetryTopics(RetryTopics topics) {
+        retryTopics = topics;
     }
 
     /** Call it before the first entry is applied. */
@@ -634,6 +643,49 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                         .lease(settled.offset())
                         .filter(lease -> lease.receiptNonce() == settled.nonce())
                         .isPresent());
+    }
+
+    /** Changes the topic without this object's lock, which the topic table's listeners do not expect. */
+    private void deleteWithRetryTopic(DeleteConsumerGroup command, long entryTimeMillis) {
+        if (retryTopics != null && retryTopics.of(command.name()).isPresent()) {
+            createIfAbsent(command.name(), entryTimeMillis);
+            retryTopics.delete(command.name(), command.timestampMillis(), command.restorableUntilMillis());
+        }
+        delete(command);
+    }
+
+    /** A broker group can have retries but no offsets of a consumer group, which must be stored to be restorable. */
+    private synchronized void createIfAbsent(String name, long entryTimeMillis) {
+        if (!groups.containsKey(name)) {
+            create(name, entryTimeMillis);
+        }
+    }
+
+    private Result restoreOrPurgeWithRetryTopic(RestoreOrPurgeDeleted command, long entryTimeMillis) {
+        RetryTopics retries = retryTopics;
+        Group group = softDeletedGroups.get(command.id());
+        if (retries == null || group == null) {
+            return restoreOrPurge(command, entryTimeMillis);
+        }
+        Optional<TopicView> own = retries.deletedWith(group.stored.name(), group.stored.restorableUntilMillis());
+        boolean isPurge = command.action() == UndoWindow.Action.GONE;
+        if (!isPurge && own.isPresent() && retries.of(command.name()).isPresent()) {
+            if (command.action() == UndoWindow.Action.BACK) {
+                return Result.NAME_TAKEN;
+            }
+            createIfAbsent(command.name(), entryTimeMillis);
+        }
+        boolean replaces = !isPurge && exists(command.name());
+        Result result = restoreOrPurge(command, entryTimeMillis);
+        if (result == Result.DONE && isPurge) {
+            own.ifPresent(retries::purge);
+        } else if (result == Result.DONE) {
+            if (replaces) {
+                retries.delete(command.name(), command.timestampMillis(), command.restorableUntilMillis());
+            }
+            own.ifPresent(topic -> retries.restore(topic, command.name(), entryTimeMillis));
+        }
+        return result;
     }
 
     private synchronized void delete(DeleteConsumerGroup command) {

@@ -173,6 +173,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return softDeletedTopics.stream();
     }
 
+    Optional<TopicView> softDeletedTopic(String name, long restorableUntilMillis) {
+        return softDeletedTopics()
+                .takeWhile(topic -> topic.restorableUntilMillis() <= restorableUntilMillis)
+                .filter(topic -> topic.restorableUntilMillis() == restorableUntilMillis
+                        && topic.name().equals(name))
+                .findFirst();
+    }
+
     private @Nullable TopicView topicOrNull(int topicId) {
         @Nullable TopicView[] ids = byId;
         return topicId > 0 && topicId < ids.length ? ids[topicId] : null;

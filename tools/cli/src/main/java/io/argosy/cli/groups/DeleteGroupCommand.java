@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         description = {
-            "Deletes a consumer group and its offsets. 'argosy group undelete' can restore it for 24 hours.",
+            "Deletes a consumer group, its offsets and its retry topic. 'argosy group undelete' can restore it for 24 hours.",
             "The command is rejected while the consumer group has connected consumers. If a consumer"
                     + " connects after the deletion, a new consumer group with the same name is created."
         },

@@ -4,6 +4,7 @@ import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.DeleteGroupOffsets;
 import io.argosy.cli.basics.ConfirmationOption;
 import io.argosy.cli.connection.ClusterChangeCommand;
+import io.argosy.wire.name.ResourceNames;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -34,7 +35,10 @@ final class DeleteGroupOffsetsCommand extends ClusterChangeCommand {
     protected ClusterChange change() {
         confirmation.requireConfirmed(
                 connection.clusterLabel(),
-                () -> "this deletes the offsets of consumer group " + name + " for topic " + topic);
+                () -> "this deletes the offsets of consumer group " + name + " for topic " + topic
+                        + (topic.equals(ResourceNames.RETRY_PREFIX + name)
+                                ? ", and that topic with all its retries"
+                                : ""));
         return new DeleteGroupOffsets(name, topic);
     }
 }

@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "undelete",
         description = {
-            "Restores a consumer group that was deleted in the last 24 hours, with its settings and offsets.",
+            "Restores a consumer group that was deleted in the last 24 hours, with its settings, offsets and retry topic.",
             "The command is rejected while consumers that use this consumer group name are connected."
         },
         footer = "argosy group undelete billing")
