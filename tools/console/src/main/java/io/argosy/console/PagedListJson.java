@@ -9,6 +9,7 @@ import io.argosy.admin.health.ConsumerGroupHealth;
 import io.argosy.admin.health.DeadLetterTotals;
 import io.argosy.admin.health.GroupMeasurements;
 import io.argosy.admin.health.RetryBacklog;
+import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.TopicUsage;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
@@ -118,6 +119,7 @@ final class PagedListJson {
                         topic.firstBrokerGroupRow().topic().settings().getReserveBytes());
         TopicUsage.JSON_FIELDS.addTo(node, topic.firstBrokerGroupRow().usageAcrossBrokerGroups());
         putValueOrNull(node, "messages", topic.messages());
+        node.put("hasGaps", topic.rows().stream().anyMatch(ListTopics.Row::hasGaps));
         putValueOrNull(node, "rate", topic.writeRate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         topic.history().writeTo(node.putArray("past"), nowMillis, MetricHistory.ChartRange.DAY);

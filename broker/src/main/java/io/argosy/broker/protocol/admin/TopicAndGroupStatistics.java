@@ -37,6 +37,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .setName(topic.name())
                 .setMessages(messages)
                 .setWritten(written)
+                .setHasGaps(dependencies.state().queues().retainsGaps(topic))
                 .build();
     }
 

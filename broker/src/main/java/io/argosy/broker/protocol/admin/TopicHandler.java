@@ -536,6 +536,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setTopic(AdminResponses.toProto(topic, clock.millis()))
+                .setHasGaps(dependencies.state().queues().retainsGaps(topic))
                 .setCanComeBack(call.allReplicasSupportUndo());
         var transactions = new OpenTransactionView(dependencies.state(), clock, call.caller());
         response.addAllBlockingTransactions(transactions.blocking(Set.of(topic.topicId())));

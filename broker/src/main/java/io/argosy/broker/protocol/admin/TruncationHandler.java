@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
@@ -53,15 +54,16 @@ record TruncationHandler(AdminDependencies dependencies, InstantSource clock) {
                         }))
                 .filter(range -> range.from < range.to)
                 .toList();
-        var plan = PlanTruncationResponse.newBuilder().setStatus(AdminResponses.OK);
+        var plan = PlanTruncationResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setHasGaps(!ranges.isEmpty() && queues().retainsGaps(topic));
         var truncation = TruncateTopicRequest.newBuilder().setName(topic.name()).setTopicId(topicId);
         for (DeletedRange range : ranges) {
             truncation.addQueues(
                     QueueStart.newBuilder().setQueueId(range.queueId).setOffset(range.to));
             long newestMillis = queues().storeTimeMillisAt(topicId, range.queueId, range.to - 1)
                     .orElse(0);
-            long bytes =
-                    bytesBefore(topicId, range.queueId, range.to) - bytesBefore(topicId, range.queueId, range.from);
+            long bytes = storedBytes(topicId, range);
             plan.setMessages(plan.getMessages() + range.to - range.from)
                     .setBytes(plan.getBytes() + Math.max(0, bytes))
                     .setNewestMillis(Math.max(plan.getNewestMillis(), newestMillis));
@@ -76,6 +78,24 @@ record TruncationHandler(AdminDependencies dependencies, InstantSource clock) {
         call.respond(plan.setTruncation(truncation)
                 .putAllUnreadByGroup(unreadByGroup)
                 .build());
+    }
+
+    /** The size in the log of moved messages would include their gaps, so the size in the history files replaces it. */
+    private long storedBytes(int topicId, DeletedRange range) {
+        long bytes = 0;
+        long firstInLog = range.from;
+        if (queues().hasGaps(topicId)) {
+            for (var located : queues().history().extentsFrom(topicId, range.queueId, range.from)) {
+                HistoryExtent extent = located.extent();
+                bytes += extent.fileBytesFrom(range.from) - extent.fileBytesFrom(range.to);
+                firstInLog = Math.max(firstInLog, extent.endOffset());
+            }
+        }
+        return firstInLog >= range.to
+                ? bytes
+                : bytes
+                        + bytesBefore(topicId, range.queueId, range.to)
+                        - bytesBefore(topicId, range.queueId, firstInLog);
     }
 
     private long bytesBefore(int topicId, int queueId, long offset) {

@@ -34,6 +34,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of
@@ -231,6 +232,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns whether compaction or a full storage may have removed messages between the topic's offsets. Does not block. */
     public boolean hasGaps(int topicId) {
         return movedRows.hasGaps(topicId);
+    }
+
+    /** Like {@link #hasGaps}, but false once the moved messages, among which all gaps are, have been deleted. May block on the store. */
+    public boolean retainsGaps(TopicView topic) {
+        int topicId = topic.topicId();
+        return hasGaps(topicId)
+                && IntStream.range(0, topic.queueCount())
+                        .anyMatch(queueId -> minOffset(topicId, queueId) < history.endOffset(topicId, queueId));
     }
 
     /** Returns the offset that DELETE_BEFORE has stored. It can be below {@link #minOffset} until the first job. */

@@ -179,6 +179,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                     .addAllQueues(response.getQueuesList())
                     .setWaitingMessages(all.getWaitingMessages() + response.getWaitingMessages())
                     .setOpenTransactions(all.getOpenTransactions() + response.getOpenTransactions())
+                    .setHasGaps(all.getHasGaps() || response.getHasGaps())
                     .setHasClients(all.getHasClients() || response.getHasClients())
                     .setMoreWaiting(all.getMoreWaiting() || response.getMoreWaiting());
         }
@@ -255,7 +256,8 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     /** Summarizes the topic's contents, such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contentSummary(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
-        parts.add(TextFormatting.formatCount(BrokerGroupAdmin.messageCount(topic), "message"));
+        parts.add((topic.getHasGaps() ? "at most " : "")
+                + TextFormatting.formatCount(BrokerGroupAdmin.messageCount(topic), "message"));
         if (topic.getWaitingMessages() > 0) {
             parts.add(TextFormatting.formatCount(topic.getWaitingMessages(), "delayed message"));
         }

@@ -19,6 +19,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -95,17 +97,30 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
         int width = detected == TextTable.UNLIMITED && connection.isTerminal() ? ASSUMED_TERMINAL_WIDTH : detected;
         connection.output().printList(topics, () -> topics.renderTable(width) + formatLogUsageTable(logs));
         connection.printPermissionHintIfEmpty(topics.items());
-        explainCompactedCounts(connection, topics.items());
+        explainCounts(connection, topics.items(), topics.items().stream().filter(Row::hasGaps));
     }
 
-    static void explainCompactedCounts(OutputOptions options, List<Row> rows) {
-        if (options.output().isTable()
-                && rows.stream()
-                        .anyMatch(row -> TopicPlacementPolicy.isCompacted(
-                                row.topic().settings().getCompaction()))) {
+    /** @param withGaps the rows whose message counts include gaps */
+    static void explainCounts(OutputOptions options, List<Row> rows, Stream<Row> withGaps) {
+        if (!options.output().isTable()) {
+            return;
+        }
+        if (rows.stream().anyMatch(ListTopicsCommand::isCompacted)) {
             options.printNote(
                     "note: for a compacted topic, MESSAGES is an upper bound that includes the messages removed by compaction");
         }
+        String names = withGaps.filter(row -> !isCompacted(row))
+                .map(row -> row.topic().name())
+                .distinct()
+                .collect(Collectors.joining(", "));
+        if (!names.isEmpty()) {
+            options.printNote("note: for " + names
+                    + ", MESSAGES is an upper bound that includes messages deleted between the stored ones");
+        }
+    }
+
+    private static boolean isCompacted(Row row) {
+        return TopicPlacementPolicy.isCompacted(row.topic().settings().getCompaction());
     }
 
     /** Returns an empty line and the table of the logs, or nothing if no broker group has reported its log. */

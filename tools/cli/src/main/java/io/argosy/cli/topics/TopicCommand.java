@@ -180,7 +180,10 @@ public final class TopicCommand extends ParentCommand {
                             + found.blockingTexts()
                                     .map(text -> text + System.lineSeparator())
                                     .collect(Collectors.joining()));
-            ListTopicsCommand.explainCompactedCounts(connection, found.topic().rows());
+            ListTopicsCommand.explainCounts(
+                    connection,
+                    found.topic().rows(),
+                    found.topic().rows().stream().filter(row -> found.hasGaps()));
         }
     }
 }

@@ -131,7 +131,8 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
                         .put("name", name)
                         .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(done))
                         .put("messages", deleted.getMessages())
-                        .put("bytes", deleted.getBytes()),
+                        .put("bytes", deleted.getBytes())
+                        .put("hasGaps", deleted.getHasGaps()),
                 "deleted " + describe(deleted));
     }
 
@@ -164,6 +165,7 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
         for (PlanTruncationResponse plan : plans) {
             sum.setMessages(sum.getMessages() + plan.getMessages())
                     .setBytes(sum.getBytes() + plan.getBytes())
+                    .setHasGaps(sum.getHasGaps() || plan.getHasGaps())
                     .setNewestMillis(Math.max(sum.getNewestMillis(), plan.getNewestMillis()));
             plan.getUnreadByGroupMap()
                     .forEach((group, unread) ->
@@ -182,9 +184,10 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
                                         ? "a consumer group that you may not describe"
                                         : "consumer group " + group.getKey()))
                         .collect(Collectors.joining(", "));
-        return TextFormatting.formatCount(plan.getMessages(), "message") + " ("
+        return (plan.getHasGaps() ? "at most " : "") + TextFormatting.formatCount(plan.getMessages(), "message")
+                + (plan.getHasGaps() ? " (about " : " (")
                 + TextFormatting.formatSize(plan.getBytes()) + ") of topic " + name
                 + (isCompacted ? ", including current values of keys, because the topic is compacted" : "")
-                + (unread.isEmpty() ? "" : "; unread: " + unread);
+                + (unread.isEmpty() ? "" : "; unread: " + (plan.getHasGaps() ? "at most " : "") + unread);
     }
 }

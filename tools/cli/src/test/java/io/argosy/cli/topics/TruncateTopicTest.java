@@ -53,6 +53,36 @@ final class TruncateTopicTest extends ClusterPerClass {
     }
 
     @Test
+    void gapsOfAFullStorageCountNeitherAsBytesNorAsExactMessages() throws IOException {
+        runOk("namespace create small --storage 4MiB");
+        runOk("topic create small%jobs --queues 1 --broker-group g1");
+        Broker leader = cluster.replicas().broker(cluster.replicas().leader());
+        var state = BrokerInternals.stateOf(leader);
+        int topicId = state.topics().topic("small%jobs").orElseThrow().topicId();
+        var queue = new GroupQueueKey("small%workers", topicId, 0);
+        BrokerInternals.commit(
+                leader,
+                new UpdateConsumerProgress(
+                        1, List.of(queue.group()), List.of(new QueueChange(queue, new ProgressChange.Opened(0)))));
+        for (int first = 0; first < 80; first += 20) {
+            runOk("produce jobs --namespace small --count 20 --size 65536");
+            var acked = new QueueChange(queue, new ProgressChange.Acked(first + 1, 19));
+            BrokerInternals.commit(leader, new UpdateConsumerProgress(1, List.of(queue.group()), List.of(acked)));
+        }
+        await().until(() ->
+                state.queues().hadAcknowledgedGaps(topicId) && state.queues().hasGaps(topicId));
+
+        runOk("topic list").assertErrContains("upper bound");
+        runOk("topic describe small%jobs").assertErrContains("upper bound");
+        runOk("topic describe small%jobs -o json").assertOutContains("hasGaps");
+        run("topic delete small%jobs").assertErrContains("at most 80 messages");
+        run("topic truncate small%jobs").assertFailed(2, "deletes at most 80 messages (about ");
+        assertThat(runOk("topic truncate small%jobs --yes -o json").number("bytes"))
+                .isBetween(4L << 16, 64L << 16);
+        assertThat(runOk("topic describe small%jobs").err()).doesNotContain("upper bound");
+    }
+
+    @Test
     void readingFromADeletedOffsetReportsTheMissingOffsets() throws IOException {
         runOk("topic create resumed --queues 1");
         send("resumed", 4);

@@ -102,6 +102,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
      *
      * @param logUsages the logs of the topic's broker groups; empty if the caller may not describe the cluster
      * @param compaction empty unless the topic is compacted
+     * @param hasGaps whether a queue may have fewer messages than offsets
      */
     public record Result(
             TopicSettingsByBrokerGroup topic,
@@ -109,7 +110,8 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             List<StorageUsage> storageUsages,
             List<LogUsage> logUsages,
             List<GroupResult<BlockingTransaction>> blocking,
-            Optional<Compaction> compaction)
+            Optional<Compaction> compaction,
+            boolean hasGaps)
             implements QueryResult {
 
         public Stream<String> blockingTexts() {
@@ -144,6 +146,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
         public ObjectNode json() {
             ObjectNode json = TopicUsage.JSON_FIELDS.addTo(topic.json(), totalUsage());
             compaction.ifPresent(state -> COMPACTION_FIELDS.addTo(json, state));
+            json.put("hasGaps", hasGaps);
             json.set("spaceList", USAGE_FIELDS.toJsonArray(storageUsages));
             json.set("logList", LogUsage.FIELDS.toJsonArray(logUsages));
             json.set(
@@ -204,6 +207,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
                         .reduce((one, other) -> new Compaction(
                                 one.settings,
                                 one.dirtyBytes + other.dirtyBytes,
-                                Math.min(one.lastPassMillis, other.lastPassMillis))));
+                                Math.min(one.lastPassMillis, other.lastPassMillis))),
+                parts.stream().anyMatch(part -> part.response().getHasGaps()));
     }
 }

@@ -79,6 +79,11 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     .map(PartitionMap::new);
         }
 
+        /** Returns whether the message count includes gaps between the offsets. Without message counts, it does not. */
+        public boolean hasGaps() {
+            return topic.statistics().filter(TopicFigures::getHasGaps).isPresent();
+        }
+
         boolean isInternal() {
             return ResourceNames.isInternalTopic(topic.name());
         }
@@ -221,6 +226,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "messages",
                     row -> row.topic.statistics().map(TopicFigures::getMessages),
                     ColumnLayout.SPARSE.atPosition(1))
+            .json("hasGaps", row -> row.topic.statistics().map(TopicFigures::getHasGaps))
             .columnAndJson(
                     "WRITTEN",
                     "written",

@@ -162,7 +162,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), (isCompacted(t) ? '≤ ' : '') + n(t.messages), ...spaceCells(t), topicRetentionText(t), ordering(t)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), (isCompacted(t) || t.hasGaps ? '≤ ' : '') + n(t.messages), ...spaceCells(t), topicRetentionText(t), ordering(t)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
     logSection(a.logs),
   ];
@@ -196,7 +196,8 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type)), t.pinned ? actionButton(L('Unpin', '取消固定'), () => unpin(resource)) : t.type === 'normal' && !t.internal && t.brokerGroup.includes(',') && actionButton(L('Pin', '固定'), () => pin(resource)), actionButton(L('Change settings', '修改设置'), () => alterTopic(t))],
     }),
     figures([
-      isCompacted(t) ? [L('Offsets', '位点数'), n(all), L('including messages removed by compaction', '包括已被压实删除的消息')] : [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), topicRetentionText(t), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      isCompacted(t) ? [L('Offsets', '位点数'), n(all), L('including messages removed by compaction', '包括已被压实删除的消息')]
+        : t.hasGaps ? [L('Offsets', '位点数'), n(all), L('including messages deleted between the stored ones', '包括已存消息之间被删除的消息')] : [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), topicRetentionText(t), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
       isCompacted(t) && [L('Cleanup policy', '清理策略'), t.cleanupPolicy, t.cleanupPolicyFrom ? L('from ', '生效时间：') + clock(Date.parse(t.cleanupPolicyFrom)) : L('not compacted yet: ', '尚未压实：') + size(t.dirtyBytes)],
       sizeLimit && [L('Size limit', '大小上限'), sizeLimit, L('for each queue', '每个队列')],
       [L('Ordering', '顺序'), ...ordering(t)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
@@ -208,7 +209,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
     spaceFigures(t),
     section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), t.retentionMillis > 0 && t.cleanupPolicy !== 'compact' && L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`Showing ${a.readers.length} of ${n(a.readerCount)} consumer groups, sorted by severity.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
-    section(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, isCompacted(t) ? { en: 'Offsets', zh: '位点数', num: true } : { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [partitionOr(q, `${q.brokerGroup}/${q.queueId}`), String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
+    section(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, isCompacted(t) || t.hasGaps ? { en: 'Offsets', zh: '位点数', num: true } : { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [partitionOr(q, `${q.brokerGroup}/${q.queueId}`), String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
       queues.length > 16 && h('p.small', {}, L(`Showing 16 of ${queues.length} queues. The command above lists all queues.`, `${queues.length} 个队列中的 16 个，上面的命令显示全部。`))),
     logSection(t.logList),
   ];
