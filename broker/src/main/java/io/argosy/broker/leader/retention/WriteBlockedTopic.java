@@ -65,12 +65,14 @@ public record WriteBlockedTopic(
         String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
         if (failedMessageTopic.isPresent()) {
             return rejects + "its dead letters and retries fill its share of " + ByteSizes.format(limitBytes) + "; "
-                    + failedMessageRemedy(failedMessageTopic.get()) + ", or ask an operator to raise " + more;
+                    + (namesOtherNamespace(failedMessageTopic.get())
+                            ? "ask an operator to run 'argosy cluster status'"
+                            : remedy())
+                    + ", or ask an operator to raise " + more;
         }
         if (isMostlyPending) {
             return rejects + "its delayed and transactional messages fill its share of " + ByteSizes.format(limitBytes)
-                    + "; wait until they are consumed, find them with 'argosy timer list' and 'argosy txn list' and cancel"
-                    + " them, or ask an operator to raise " + more;
+                    + "; " + remedy() + ", or ask an operator to raise " + more;
         }
         if (topic.isCompacted() && cause != Cause.RESERVE) {
             return rejects + "it is compacted, and its messages fill its share of " + ByteSizes.format(limitBytes)
@@ -127,13 +129,26 @@ public record WriteBlockedTopic(
         return ResourceNames.isDlqTopic(holder) ? ResourceNames.REDRIVE_PREFIX + owner : owner;
     }
 
-    private String failedMessageRemedy(String holder) {
+    /** Returns how to free a share that is not {@linkplain #isFilledByOwnMessages filled by own messages}. It can name another namespace. */
+    public String remedy() {
+        return failedMessageTopic
+                .map(this::failedMessageRemedy)
+                .orElse(
+                        "wait until they are consumed, find them with 'argosy timer list' and 'argosy txn list' and cancel them");
+    }
+
+    private boolean namesOtherNamespace(String holder) {
         String namespace = Namespaces.prefixOf(topic.name());
-        Optional<String> otherReader = group.filter(name -> !name.equals(regularReaderOf(holder)));
-        if (!Namespaces.prefixOf(holder).equals(namespace)
-                || !Namespaces.prefixOf(otherReader.orElse(holder)).equals(namespace)) {
-            return "ask an operator to run 'argosy cluster status'";
-        }
+        return !Namespaces.prefixOf(holder).equals(namespace)
+                || !Namespaces.prefixOf(otherReaderOf(holder).orElse(holder)).equals(namespace);
+    }
+
+    private Optional<String> otherReaderOf(String holder) {
+        return group.filter(name -> !name.equals(regularReaderOf(holder)));
+    }
+
+    private String failedMessageRemedy(String holder) {
+        Optional<String> otherReader = otherReaderOf(holder);
         if (otherReader.isPresent()) {
             String reader = otherReader.get();
             return "group " + reader + " has not read them in " + holder
@@ -141,10 +156,12 @@ public record WriteBlockedTopic(
                     + ShellQuoting.inSentence("argosy group forget " + ShellQuoting.quoteLastArgument(reader) + " "
                             + ShellQuoting.quote(holder));
         }
-        if (ResourceNames.isRetryTopic(holder)) {
-            return "start more consumers of " + OriginProtection.groupOf(holder);
-        }
         String owner = ShellQuoting.quoteLastArgument(OriginProtection.groupOf(holder));
+        if (ResourceNames.isRetryTopic(holder)) {
+            return "start more consumers of " + OriginProtection.groupOf(holder) + ", skip the retries with "
+                    + ShellQuoting.inSentence(
+                            "argosy group seek --to-latest " + owner + " " + ShellQuoting.quote(holder));
+        }
         String recover = topic.isCompacted()
                 ? "a compacted topic accepts no redrive, so send the values again"
                 : "redrive them with " + ShellQuoting.inSentence("argosy dlq redrive " + owner);

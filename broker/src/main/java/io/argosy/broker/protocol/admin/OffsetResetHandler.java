@@ -84,7 +84,15 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         if (ignored.isPresent()) {
             return Optional.of(AdminResponses.failedPrecondition(ignored.get()));
         }
-        if (dependencies.state().consumerGroups().group(request.getGroup()).isEmpty()) {
+        // A broker group can have retries of a consumer group that has stored no offset there.
+        boolean isOwnRetryTopic =
+                topic.isPresent() && request.getTopic().equals(ResourceNames.RETRY_PREFIX + request.getGroup());
+        if (!isOwnRetryTopic
+                && dependencies
+                        .state()
+                        .consumerGroups()
+                        .group(request.getGroup())
+                        .isEmpty()) {
             return Optional.of(AdminResponses.notFound("there is no consumer group " + request.getGroup()
                     + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
         }

@@ -42,6 +42,9 @@ final class UnreadMessageReport {
                         .setCompacted(full.topic().isCompacted())
                         .setAwaitsCoordinator(full.cause() == WriteBlockedTopic.Cause.OPEN_BRANCH)
                         .setIsNamespaceLimit(full.cause() == WriteBlockedTopic.Cause.NAMESPACE)
+                        .setFailedMessageTopic(full.failedMessageTopic().orElse(""))
+                        .setMostlyPending(full.isMostlyPending())
+                        .setRemedy(full.isFilledByOwnMessages() ? "" : full.remedy())
                         .setReserveBytes(full.limitBytes())));
         Map<Boolean, List<TopicRisk>> risks = leader.topicsAtRisk().stream()
                 .collect(Collectors.partitioningBy(

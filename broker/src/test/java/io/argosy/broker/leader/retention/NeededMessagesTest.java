@@ -89,6 +89,19 @@ class NeededMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
+    void originIsRejectedUntilItsRetriesAreSkipped() {
+        int ledger = createTopic("ledger", REFUSE);
+        int holder = createTopic(RETRIES, DELETE_OLDEST);
+        int moved = fail(ledger, holder, 500);
+
+        assertThat(rejection(ledger).orElseThrow())
+                .contains("start more consumers of payers", "argosy group seek --to-latest payers", RETRIES);
+
+        change("payers", holder, new ProgressChange.PullCommitted(moved));
+        assertThat(rejection(ledger)).isEmpty();
+    }
+
+    @Test
     void originIsRejectedUntilItsDeadLettersAreRedrivenOrDeleted() {
         int ledger = createTopic("ledger", REFUSE);
         int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);

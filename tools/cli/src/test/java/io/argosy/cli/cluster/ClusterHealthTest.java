@@ -476,6 +476,26 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void topicThatIsFilledByOtherMessagesThanItsUnreadOnesGetsTheAdviceOfTheRejectedSend() {
+        var ledger = FullTopic.newBuilder()
+                .setTopic("ledger")
+                .setGroup("settle")
+                .setIsShare(true)
+                .setReserveBytes(1024)
+                .setRemedy("do this");
+
+        assertThatSingleLine(problems(
+                        observedReplica(leader().addFullTopics(ledger.clone().setFailedMessageTopic("%RETRY%settle")))))
+                .contains("retries in %RETRY%settle fill its share", "Do this");
+        assertThatSingleLine(problems(
+                        observedReplica(leader().addFullTopics(ledger.clone().setFailedMessageTopic("%DLQ%settle")))))
+                .contains("dead letters in %DLQ%settle fill its share", "Do this");
+        assertThatSingleLine(problems(observedReplica(leader().addFullTopics(ledger.setMostlyPending(true)))))
+                .contains("delayed and transactional messages fill its share", "Do this")
+                .doesNotContain("settle");
+    }
+
+    @Test
     void fullForeverTopicIsNotBlamedOnItsConsumers() {
         var events = FullTopic.newBuilder()
                 .setTopic("events")

@@ -24,8 +24,8 @@ final class RetryTopicDeletionTest extends ClusterPerClass {
 
     @Test
     void retryTopicFollowsItsConsumerGroupInEveryBrokerGroup() throws IOException {
-        sendRetry(1);
-        sendRetry(2);
+        sendRetry(1, "billing");
+        sendRetry(2, "billing");
         runOk("group create billing --broker-group g1");
         runOk("topic alter %RETRY%billing --retention 5d");
         assertThat(retryTopics()).containsExactly("%RETRY%billing", "%RETRY%billing");
@@ -41,7 +41,17 @@ final class RetryTopicDeletionTest extends ClusterPerClass {
         assertThat(retryTopics()).isEmpty();
     }
 
-    private void sendRetry(int brokerGroup) throws IOException {
+    @Test
+    void seekSkipsRetriesInBrokerGroupsThatHaveNoOffsetsOfTheConsumerGroup() throws IOException {
+        sendRetry(1, "stalled");
+        sendRetry(2, "stalled");
+
+        runOk("group seek --to-latest stalled %RETRY%stalled").assertOutContains("2 unread");
+
+        runOk("group delete stalled --yes");
+    }
+
+    private void sendRetry(int brokerGroup, String group) throws IOException {
         int port = cluster.ports()
                 .ofGroup(brokerGroup)
                 .addresses()
@@ -51,7 +61,7 @@ final class RetryTopicDeletionTest extends ClusterPerClass {
                 .client()
                 .port();
         try (var socket = new RemotingSocket(port, "app", "unchecked")) {
-            var fields = Map.of("producerGroup", "p", "topic", "%RETRY%billing", "queueId", "0");
+            var fields = Map.of("producerGroup", "p", "topic", "%RETRY%" + group, "queueId", "0");
             var reply = socket.call(SEND_MESSAGE, fields, "retry of g" + brokerGroup);
             assertThat(reply.code()).as(reply.remark()).isZero();
         }

@@ -261,6 +261,10 @@ public final class UnreadRetentionIssues {
                     "Raise " + limit + ", or " + shrinkAdvice(full.getTopic(), full.getCompacted()),
                     details);
         }
+        if (!full.getRemedy().isEmpty()) {
+            return filledByOtherMessagesIssue(full, limit, details);
+        }
+        // An older broker reports only the consumer group that redrives the dead letters.
         if (full.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX) && !ResourceNames.isDlqTopic(full.getTopic())) {
             String owner = full.getGroup().substring(ResourceNames.REDRIVE_PREFIX.length());
             return new HealthIssue(
@@ -290,6 +294,33 @@ public final class UnreadRetentionIssues {
                         + (hasGroup ? "; start more consumers of " + full.getGroup() : "; start a consumer")
                         + (reserveFull ? ", or raise " + limit : ""),
                 "",
+                details);
+    }
+
+    /** Describes a topic whose dead letters, retries or pending messages fill its share. */
+    private static HealthIssue filledByOtherMessagesIssue(FullTopic full, String limit, ObjectNode details) {
+        String holder = full.getFailedMessageTopic();
+        String messages;
+        if (holder.isEmpty()) {
+            messages = "delayed and transactional messages";
+            details.put("group", "").put("pending", full.getMostlyPending());
+        } else {
+            boolean deadLetters = ResourceNames.isDlqTopic(holder);
+            messages = (deadLetters ? "dead letters in " : "retries in ") + holder;
+            details.put("failedMessageTopic", holder).put("deadLetters", deadLetters);
+            if (full.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX)) {
+                details.put("group", full.getGroup().substring(ResourceNames.REDRIVE_PREFIX.length()));
+            } else {
+                details.put("otherReader", !holder.equals(ResourceNames.RETRY_PREFIX + full.getGroup()));
+            }
+        }
+        String remedy = full.getRemedy();
+        return new HealthIssue(
+                HealthIssueKind.TOPIC_FULL,
+                full.getTopic(),
+                "topic " + full.getTopic() + " rejects new messages, because its " + messages + " fill its share of "
+                        + TextFormatting.formatSize(full.getReserveBytes()) + ".",
+                Character.toUpperCase(remedy.charAt(0)) + remedy.substring(1) + ", or raise " + limit + ".",
                 details);
     }
 

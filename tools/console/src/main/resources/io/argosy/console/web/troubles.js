@@ -18,6 +18,9 @@ const consequences = {
 const limits = { reserve: '该主题的 --reserve', share: 'raft.maxBytes', namespace: '其命名空间的 --storage' };
 const shrink = t => (t.compacted ? `或用墓碑删除键：${argosy('produce', '--tombstone', '--key', 'KEY', ...positional(t.topic))}`
   : `或删除旧消息：${argosy('topic', 'truncate', '--before', 'TIME', ...positional(t.topic))}`);
+const freeFailed = t => (t.otherReader ? `请启动 ${t.group} 的消费者，或用 ${argosy('group', 'forget', ...positional(t.group), t.failedMessageTopic)} 释放它们`
+  : !t.deadLetters ? `请为 ${t.group} 增加消费者，或用 ${argosy('group', 'seek', '--to-latest', ...positional(t.group), t.failedMessageTopic)} 跳过这些重试`
+  : `${t.compacted ? '压实主题不接受重新投递，请重新发送这些值' : `请用 ${argosy('dlq', 'redrive', ...positional(t.group))} 重新投递`}，或用 ${argosy('topic', 'truncate', ...positional(t.failedMessageTopic))} 删除它们`);
 const largest = t => `占用空间最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`;
 const details = '详情见 argosy cluster status';
 
@@ -30,6 +33,8 @@ const words = {
   NO_LEADER: ['{t} has no leader', '{t} 没有主节点', () => ['选不出主节点，消息无法收发：需要多数副本在线并能互相连接。', `请启动已停止的副本。只有永久丢失的磁盘过多时，才用 argosy raft recover 以剩下的副本继续。${details}`]],
   NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['该副本或多数副本的日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
   TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}，${shrink(t)}`]
+    : t.failedMessageTopic ? [`${t.failedMessageTopic} 中的${t.deadLetters ? '死信' : '重试消息'}已用完主题 ${t.topic} 的份额。`, `${freeFailed(t)}，或调大 ${limits[t.limit]}。`]
+    : t.pending ? [`延迟消息和事务消息已用完主题 ${t.topic} 的份额。`, `请等待它们被消费，或用 argosy timer list 和 argosy txn list 找到并取消它们，或调大 ${limits[t.limit]}。`]
     : t.deadLetters ? [`消费组 ${t.group} 的死信已用完主题 ${t.topic} 的份额。`, `请调大 ${limits[t.limit]}，或重新投递死信：${argosy('dlq', 'redrive', ...positional(t.group))}`]
     : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limits[t.limit]}。`])],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
