@@ -22,6 +22,7 @@ compile_protos() {
   is_outdated $compiled proto/src proto/pom.xml || return 0
   echo "==> compiling the .proto files"
   for module in $(list_modules); do rm -rf "$module"/target/{classes,test-classes,test-classpath}; done
+  rm -rf proto/target # The sources of a removed message would stay.
   mvn -B -q -pl proto compile
 }
 
