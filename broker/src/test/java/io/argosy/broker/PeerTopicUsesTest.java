@@ -63,87 +63,68 @@ final class PeerTopicUsesTest {
 
                 assertThat(backlog(host, LEDGER).undeletableBytes()).isPositive();
                 assertThat(backlog(host, LEDGER).slowestGroup()).contains("slow");
-                assertThat(groups(host).hasPosition("slow", idOf(host, LEDGER))).isFalse();
+                assertThat(groups(host).exists("slow")).isFalse();
             }
         }
     }
 
-    /** The lag makes {@code group.expiry} warn about the consumer group, and keep it. */
     @Test
-    void kafkaConsumerGroupWithoutCommitsHasLagInEveryBrokerGroup() throws Exception {
+    void consumerGroupThatStartsAtLatestProtectsNoStoredMessage() throws Exception {
         try (var cluster = LocalCluster.start(directory, 1)) {
             Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
-            Broker host = cluster.broker(1);
-            List.of(host, peer).forEach(broker -> createTopic(broker, "clicks", FullLogPolicy.DELETE_OLDEST));
-            store(host, "clicks", "");
-
-            change(peer, "kafka", "clicks", ProgressChange.Advanced.SUBSCRIBED);
-
-            awaitSubscription(host, "kafka", "clicks");
-            assertThat(groups(host).group("kafka").orElseThrow().queues())
-                    .singleElement()
-                    .satisfies(queue -> assertThat(queue.lag()).isOne());
-        }
-    }
-
-    @Test
-    void consumerGroupThatStartsAtLatestProtectsOnlyLaterMessages() throws Exception {
-        try (var cluster = LocalCluster.start(directory, 1)) {
-            Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
-            Broker host = cluster.broker(1);
-            store(host, LEDGER, "");
+            Broker host = storeReadMessage(cluster);
             commit(peer, new ConfigureConsumerGroup(1, "new", TestSettings.groupStartingAt(StartPosition.LATEST)));
             read(peer, "new", LEDGER, 0);
 
-            awaitSubscription(host, "new", LEDGER);
-            assertThat(backlog(host, LEDGER).undeletableBytes()).isZero();
-            store(host, LEDGER, "");
-            assertThat(backlog(host, LEDGER).firstUnreadOffsets()).containsEntry(0, 1L);
+            awaitCopy(peer, host);
 
-            remove(peer, "new", true);
-            await().atMost(TIMEOUT).until(() -> groups(host).topicIdsOf("new").isEmpty());
+            assertThat(backlog(host, LEDGER).undeletableBytes()).isZero();
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void removedSubscriptionReturnsOnlyIfItBeginsAgain(boolean deletesGroup) throws Exception {
+    void removalInThePeerEndsTheProtection(boolean deletesGroup) throws Exception {
         try (var cluster = LocalCluster.start(directory, 1)) {
             Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
-            Broker host = cluster.broker(1);
+            Broker host = storeReadMessage(cluster);
             read(peer, "billing", LEDGER, 0);
-            awaitSubscription(host, "billing", LEDGER);
-
-            remove(host, "billing", deletesGroup);
             awaitCopy(peer, host);
-            assertThat(groups(host).topicIdsOf("billing")).isEmpty();
+            assertThat(backlog(host, LEDGER).mostLaggingGroup()).contains("billing");
 
             remove(peer, "billing", deletesGroup);
-            read(peer, "billing", LEDGER, 0);
-            awaitSubscription(host, "billing", LEDGER);
+            awaitCopy(peer, host);
+
+            assertThat(backlog(host, LEDGER).undeletableBytes()).isZero();
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void removalInAPeerEndsACopiedSubscriptionButDeletesNoCommittedOffset(boolean deletesGroup) throws Exception {
+    @Test
+    void consumerGroupOfAPeerGetsNoGapsUntilItHasItsOwnOffsets() throws Exception {
         try (var cluster = LocalCluster.start(directory, 1)) {
             Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
             Broker host = cluster.broker(1);
-            for (String group : List.of("copied", "used")) {
-                read(peer, group, LEDGER, 0);
-                awaitSubscription(host, group, LEDGER);
+            for (int i = 0; i < 3; i++) {
+                store(host, LEDGER, "");
             }
-            read(host, "used", LEDGER, 0);
+            change(host, "a-retrying", LEDGER, new ProgressChange.Opened(0));
+            change(host, "a-retrying", LEDGER, new ProgressChange.Acked(1, 2));
+            read(peer, "billing", LEDGER, 0);
+            awaitCopy(peer, host);
+            long allBytes = backlog(host, LEDGER).retainedBytes();
+            assertThat(backlog(host, LEDGER).undeletableBytes()).isEqualTo(allBytes);
 
-            remove(peer, "used", deletesGroup);
-            remove(peer, "copied", deletesGroup);
+            read(host, "billing", LEDGER, 3);
 
-            await().atMost(TIMEOUT).until(() -> !groups(host).exists("copied"));
-            awaitCopy(host, peer);
-            assertThat(groups(host).hasPosition("used", idOf(host, LEDGER))).isTrue();
-            assertThat(groups(peer).topicIdsOf("used")).isEmpty();
+            assertThat(backlog(host, LEDGER).undeletableBytes()).isLessThan(allBytes);
         }
+    }
+
+    private static Broker storeReadMessage(LocalCluster cluster) {
+        Broker host = cluster.broker(1);
+        store(host, LEDGER, "");
+        read(host, "fast", LEDGER, 1);
+        return host;
     }
 
     @Test
@@ -183,17 +164,13 @@ final class PeerTopicUsesTest {
         return peer;
     }
 
-    /** Waits until a copy that began after this call has ended, which is before the next copy begins. */
+    /** Waits until the broker has a report that its peer has made after this call. */
     private void awaitCopy(Broker from, Broker to) {
-        for (int i = 0; i < 2; i++) {
-            String group = "round-" + ++roundCount;
-            read(from, group, LEDGER, 0);
-            awaitSubscription(to, group, LEDGER);
-        }
-    }
-
-    private static void awaitSubscription(Broker broker, String group, String topic) {
-        await().atMost(TIMEOUT).until(() -> groups(broker).hasProgress(group, idOf(broker, topic)));
+        String marker = "marker-" + ++roundCount;
+        List.of(from, to).forEach(broker -> createTopic(broker, marker, FullLogPolicy.DELETE_OLDEST));
+        store(to, marker, "");
+        read(from, marker, marker, 0);
+        await().atMost(TIMEOUT).until(() -> backlog(to, marker).slowestGroup().isPresent());
     }
 
     private static void remove(Broker broker, String group, boolean deletesGroup) {

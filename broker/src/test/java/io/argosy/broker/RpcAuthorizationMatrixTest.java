@@ -322,7 +322,7 @@ class RpcAuthorizationMatrixTest {
                 .addWithEmptyRequest(
                         "ConfirmLeader", "AutoCreateTopics", "SurveyBrokerGroup", "ForwardOffsets", "ExecuteBranchStep")
                 .addWithEmptyRequest("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
-                .addWithEmptyRequest("ListTopicUses", "ListRemovedSubscriptions")
+                .addWithEmptyRequest("ListTopicUses")
                 .addWithEmptyRequest("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures", "ChangePart");
         return rows;
     }

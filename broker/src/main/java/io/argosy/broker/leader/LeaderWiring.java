@@ -251,7 +251,7 @@ public final class LeaderWiring {
                 group -> {
                     if (!RetryCounts.wouldBeDeletedWith(state, group)) {
                         consumerGroups.onGroupDeleted(group);
-                        service.admin().deleteExpiredGroup(group, deletion -> {});
+                        service.admin().deleteGroup(group, deletion -> {});
                     }
                 },
                 clock,

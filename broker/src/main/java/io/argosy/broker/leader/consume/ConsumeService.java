@@ -121,8 +121,6 @@ public final class ConsumeService implements AutoCloseable {
     private final GroupCoordinator kafka;
     private final RecreatedTopicOffsetGuard offsetGuard;
     private final StartOffsetResolver startOffsets;
-    private final ConsumerGroupAdmin admin;
-    private final SharedSubscriptions sharedSubscriptions;
     private final PullService pulls;
     private final AppendWaiters followerPullWaiters = new AppendWaiters();
     private final OffsetService offsets;
@@ -178,9 +176,6 @@ public final class ConsumeService implements AutoCloseable {
         offsetGuard = new RecreatedTopicOffsetGuard(records);
         var restoreGuard = new RestoredOffsetGuard(state, records, dependencies.clock);
         startOffsets = new StartOffsetResolver(shared);
-        var history = new SubscriptionHistory(state, records, dependencies.clock);
-        admin = new ConsumerGroupAdmin(progress, groups, history);
-        sharedSubscriptions = new SharedSubscriptions(shared, history, startOffsets, admin, collaborators.clients);
         pulls = new PullService(shared, offsetGuard, restoreGuard, collaborators.remoting);
         offsets = new OffsetService(shared, offsetGuard, restoreGuard, collaborators.remoting, startOffsets);
         leadershipCheck = new DeliveryLeadershipCheck(dependencies.proposer.proposals(), term, loop);
@@ -381,11 +376,7 @@ public final class ConsumeService implements AutoCloseable {
     }
 
     public ConsumerGroupAdmin admin() {
-        return admin;
-    }
-
-    public SharedSubscriptions sharedSubscriptions() {
-        return sharedSubscriptions;
+        return new ConsumerGroupAdmin(shared.progress(), shared.groups());
     }
 
     public DeadLetterService deadLetters() {

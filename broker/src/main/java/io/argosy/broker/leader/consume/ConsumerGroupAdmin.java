@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 
 /** Implements the operators' commands that delete, restore or move the progress of a consumer group. */
 public final class ConsumerGroupAdmin {
@@ -32,14 +31,12 @@ public final class ConsumerGroupAdmin {
     private final ProgressReplicator replicator;
     private final LeaderSubscriptions term;
     private final ConsumerGroupRegistry groups;
-    private final SubscriptionHistory history;
 
-    ConsumerGroupAdmin(ProgressLog progress, ConsumerGroupRegistry groups, SubscriptionHistory history) {
+    ConsumerGroupAdmin(ProgressLog progress, ConsumerGroupRegistry groups) {
         this.context = progress.context();
         this.replicator = context.replicator();
         this.term = progress.subscriptions();
         this.groups = groups;
-        this.history = history;
     }
 
     /** How an operator changes the offset of a consumer group. */
@@ -53,29 +50,15 @@ public final class ConsumerGroupAdmin {
     /**
      * Deletes a consumer group and its offsets, after the group's outstanding progress updates are committed. The
      * deletion is rejected while a consumer of the group is long polling. Thread-safe.
-     *
-     * @param untilMillis the time until which the deletion can be undone; 0 if it is permanent
      */
+    public void deleteGroup(String group, Consumer<Outcome<?>> callback) {
+        deleteGroup(group, 0, callback);
+    }
+
+    /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
     public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> callback) {
-        deleteGroup(group, untilMillis, context.clock().millis(), callback);
-    }
-
-    /** @param removedMillis when an operator removed the subscriptions, here or in a peer */
-    void deleteGroup(String group, long untilMillis, long removedMillis, Consumer<Outcome<?>> callback) {
-        LongFunction<Command> command = nonce -> {
-            history.beforeRemoval(group, context.groupTable().topicIdsOf(group), removedMillis);
-            return new DeleteConsumerGroup(context.clock().millis(), group, nonce, untilMillis);
-        };
-        deleteOrRestoreGroup(group, command, callback);
-    }
-
-    /** Like a permanent {@link #deleteGroup}, but other broker groups keep their copies of the subscriptions. */
-    public void deleteExpiredGroup(String group, Consumer<Outcome<?>> callback) {
-        LongFunction<Command> command = nonce -> {
-            history.beforeExpiry(group, context.groupTable().topicIdsOf(group));
-            return new DeleteConsumerGroup(context.clock().millis(), group, nonce, 0);
-        };
-        deleteOrRestoreGroup(group, command, callback);
+        deleteOrRestoreGroup(
+                group, nonce -> new DeleteConsumerGroup(context.clock().millis(), group, nonce, untilMillis), callback);
     }
 
     /**
@@ -84,19 +67,11 @@ public final class ConsumerGroupAdmin {
      */
     public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> callback) {
         long now = context.clock().millis();
-        LongFunction<Command> command = nonce -> {
-            if (step == UndoWindow.Action.REPLACE) {
-                history.beforeRemoval(name, context.groupTable().topicIdsOf(name), now);
-            }
-            return RestoreOrPurgeDeleted.ofGroup(
-                    now, groupId, step, now + UndoWindow.UNDELETE_PERIOD.toMillis(), nonce, name);
-        };
-        deleteOrRestoreGroup(name, command, outcome -> {
-            if (outcome instanceof Outcome.Done<?> done && done.result() == UndoWindow.Result.DONE) {
-                history.onRestored(name);
-            }
-            callback.accept(outcome);
-        });
+        deleteOrRestoreGroup(
+                name,
+                nonce -> RestoreOrPurgeDeleted.ofGroup(
+                        now, groupId, step, now + UndoWindow.UNDELETE_PERIOD.toMillis(), nonce, name),
+                callback);
     }
 
     /**
@@ -138,16 +113,10 @@ public final class ConsumerGroupAdmin {
      * deletion is rejected while a consumer of the group is long polling the topic. Thread-safe.
      */
     public void deleteOffsets(String group, int topicId, Consumer<Outcome<?>> callback) {
-        deleteOffsets(group, topicId, context.clock().millis(), callback);
-    }
-
-    /** @param removedMillis when an operator removed the subscription, here or in a peer */
-    void deleteOffsets(String group, int topicId, long removedMillis, Consumer<Outcome<?>> callback) {
-        Supplier<Command> command = () -> {
-            history.beforeRemoval(group, List.of(topicId), removedMillis);
-            return new DeleteTopicProgress(context.clock().millis(), group, topicId);
-        };
-        deleteOffsets(new GroupTopicKey(group, topicId), command, callback);
+        deleteOffsets(
+                new GroupTopicKey(group, topicId),
+                new DeleteTopicProgress(context.clock().millis(), group, topicId),
+                callback);
     }
 
     /** Like {@link #deleteOffsets}, but only hides the offsets of some queues from Kafka consumers. Thread-safe. */
@@ -158,11 +127,11 @@ public final class ConsumerGroupAdmin {
                 .toList();
         deleteOffsets(
                 new GroupTopicKey(group, topicId),
-                () -> new UpdateConsumerProgress(context.clock().millis(), List.of(group), changes),
+                new UpdateConsumerProgress(context.clock().millis(), List.of(group), changes),
                 callback);
     }
 
-    private void deleteOffsets(GroupTopicKey key, Supplier<Command> command, Consumer<Outcome<?>> callback) {
+    private void deleteOffsets(GroupTopicKey key, Command command, Consumer<Outcome<?>> callback) {
         String group = key.group();
         runAsLeader(callback, () -> {
             if (term.hasWaiters(key) || !term.suspend(key)) {
@@ -175,7 +144,7 @@ public final class ConsumerGroupAdmin {
                     callback.accept(stored);
                     term.resumeAfterCommit(key, stored);
                 } else if (term.isSuspended(key)) {
-                    proposeOffsetDeletion(key, command.get(), callback);
+                    proposeOffsetDeletion(key, command, callback);
                 } else {
                     callback.accept(ProgressReplicator.NOT_LEADER); // The leader's term has ended in the meantime.
                 }

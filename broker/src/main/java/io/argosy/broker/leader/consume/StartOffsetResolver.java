@@ -62,7 +62,14 @@ public final class StartOffsetResolver {
             action.run();
             return;
         }
-        List<Long> starts = latestOffsets(group, topic);
+        QueueMessageSource queues = shared.queueMessages();
+        boolean allNew =
+                awaitedTopics.get(PerUserLruCache.key(group, topic.name())).isPresent();
+        List<Long> starts = IntStream.range(0, topic.queueCount())
+                .mapToObj(queueId -> allNew
+                        ? queues.contiguousStart(topic.topicId(), queueId)
+                        : queues.stableOffset(topic.topicId(), queueId))
+                .toList();
         Runnable committed = () -> {
             awaitedTopics.remove(PerUserLruCache.key(group, topic.name()));
             shared.dependencies().workers().execute(action);
@@ -71,28 +78,11 @@ public final class StartOffsetResolver {
         shared.progress().runAsLeader(completion, () -> commit(key, starts, completion, committed));
     }
 
-    /** Returns by queue ID where a consumer group starts now if it wants only new messages. May block on the state store. */
-    List<Long> latestOffsets(String group, TopicView topic) {
-        QueueMessageSource queues = shared.queueMessages();
-        boolean allNew =
-                awaitedTopics.get(PerUserLruCache.key(group, topic.name())).isPresent();
-        return IntStream.range(0, topic.queueCount())
-                .mapToObj(queueId -> allNew
-                        ? queues.contiguousStart(topic.topicId(), queueId)
-                        : queues.stableOffset(topic.topicId(), queueId))
-                .toList();
-    }
-
     private void commit(GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {
-        if (!shared.progress().rejectIfOverloaded(completion)) {
-            proposeOnce(key, starts);
-            shared.progress().runAfterCommit(completion, committed);
-        }
-    }
-
-    /** Proposes the start offsets, unless the consumer group has some or they are in flight. Event loop only. */
-    void proposeOnce(GroupTopicKey key, List<Long> starts) {
         ProgressReplicator replicator = shared.replicator();
+        if (shared.progress().rejectIfOverloaded(completion)) {
+            return;
+        }
         if (!shared.dependencies().groupTable().hasPosition(key.group(), key.topicId()) && proposedKeys.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
                 replicator.enqueueUrgently(
@@ -100,6 +90,7 @@ public final class StartOffsetResolver {
             }
             replicator.onCommit(outcome -> proposedKeys.remove(key));
         }
+        shared.progress().runAfterCommit(completion, committed);
     }
 
     /**

@@ -101,7 +101,7 @@ public final class SendLimits {
 
         /** A topic without undeletable messages always accepts a send. */
         long freeBytes() {
-            return Math.max(1, limitBytes) - usedBytes;
+            return Math.max(WriteBlockedTopic.SHARE_BYTES_MIN, limitBytes) - usedBytes;
         }
     }
 
@@ -177,7 +177,7 @@ public final class SendLimits {
         return new WriteBlockedTopic(
                 topic,
                 holder.orElse(backlog).mostLaggingGroup(),
-                Math.max(1, limit.limitBytes),
+                Math.max(WriteBlockedTopic.SHARE_BYTES_MIN, limit.limitBytes),
                 limit.cause,
                 holder.map(found -> found.topic().name()),
                 limit.cause != Cause.RESERVE && backlog.pendingBytes() > backlog.undeletableBytes());

@@ -15,6 +15,7 @@ import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.topic.TraceSettings;
+import io.argosy.wire.name.ResourceNames;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,10 +25,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -39,7 +42,7 @@ import java.util.stream.IntStream;
  * block on the state store.
  *
  * <p>A message is <i>unread</i> if it is not aborted, and a consumer group of its topic has neither acknowledged it nor committed a later
- * offset. A consumer group that reads the topic but has not started a queue has read nothing there. In a topic without a consumer group,
+ * offset. A consumer group that reads the topic, in any broker group, but has not started a queue has read nothing there. In a topic without a consumer group,
  * every message is unread. A dead-letter message is unread until it is redriven, even if other consumer groups have read it ({@link
  * TopicView#redriveConsumerGroup}).
  *
@@ -76,6 +79,7 @@ public final class TopicBacklogs {
     private final Map<Integer, BacklogMeter> estimatingMeters = new ConcurrentHashMap<>();
 
     private volatile Measurement lastMeasurement;
+    private volatile Function<String, Set<String>> peerReaders = topic -> Set.of();
 
     /**
      * Creates measurements that read no message, and so cannot tell the origins of dead letters and retries apart.
@@ -118,6 +122,44 @@ public final class TopicBacklogs {
     /** Returns whether the topic's dead letters and retries are protected now. Does not block. */
     public boolean hasUndeletableMessages(TopicView topic) {
         return origins.hasProtection(topic);
+    }
+
+    /** Sets the lookup of the consumer groups that read the named topic in other broker groups. It must not block. */
+    public void setPeerReaders(Function<String, Set<String>> readers) {
+        peerReaders = readers;
+    }
+
+    /**
+     * Returns the consumer groups that need the topic's messages in every broker group, even before they reach it. Each broker group has its
+     * own retries and redrives, and a consumer group that starts at the latest message needs no stored one.
+     */
+    public List<String> readersForPeers(TopicView topic) {
+        if (ResourceNames.isRetryTopic(topic.name())) {
+            return List.of();
+        }
+        return groups.consumerGroupsOf(topic.topicId()).stream()
+                .filter(group -> !ignoredGroupsOf(topic).test(group)
+                        && !group.startsWith(ResourceNames.REDRIVE_PREFIX)
+                        && !ResourceNames.isToolConsumerGroup(group)
+                        && !groups.settings(group).startsAtTheEnd())
+                .toList();
+    }
+
+    /** Returns a consumer group that reads the topic only in other broker groups, and so has read nothing here. */
+    private Optional<String> unstartedPeerReader(TopicView topic) {
+        if (topic.isDeleted()) {
+            return Optional.empty();
+        }
+        return peerReaders.apply(topic.name()).stream()
+                .filter(group -> !groups.hasProgress(group, topic.topicId()))
+                .findFirst();
+    }
+
+    private SlowestOffsets slowestOffsetsOfPeerReaders(TopicView topic) {
+        var slowest = new SlowestOffsets(topic);
+        unstartedPeerReader(topic)
+                .ifPresent(group -> slowest.add(List.of(new FirstUnreadOffset(group, 0, 0)), name -> false));
+        return slowest;
     }
 
     OriginProtection origins() {
@@ -175,7 +217,8 @@ public final class TopicBacklogs {
         if (topic.redriveConsumerGroup().isPresent()) {
             return Optional.empty();
         }
-        return groups.mostLaggingGroup(topic.topicId(), firstUnreadOffsets, ignoredGroupsOf(topic));
+        return unstartedPeerReader(topic)
+                .or(() -> groups.mostLaggingGroup(topic.topicId(), firstUnreadOffsets, ignoredGroupsOf(topic)));
     }
 
     private Predicate<String> ignoredGroupsOf(TopicView topic) {
@@ -215,9 +258,8 @@ public final class TopicBacklogs {
                 measure(new BacklogMeter(queues, topic.topicId(), true), withCurrentProtection(topic), progress));
     }
 
-    private static SlowestOffsets slowestOffsets(
-            TopicView topic, List<FirstUnreadOffset> offsets, Predicate<String> ignored) {
-        SlowestOffsets slowest = new SlowestOffsets(topic);
+    private SlowestOffsets slowestOffsets(TopicView topic, List<FirstUnreadOffset> offsets, Predicate<String> ignored) {
+        SlowestOffsets slowest = slowestOffsetsOfPeerReaders(topic);
         offsets.stream()
                 .collect(Collectors.groupingBy(FirstUnreadOffset::group, TreeMap::new, Collectors.toList()))
                 .values()
@@ -236,7 +278,7 @@ public final class TopicBacklogs {
         estimatingMeters.keySet().retainAll(byId.keySet());
         origins.retainTopics(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
-        byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic)));
+        byId.forEach((topicId, topic) -> slowest.put(topicId, slowestOffsetsOfPeerReaders(topic)));
         for (String group : groups.groups()) {
             groups.unreadByTopic(group).forEach((topicId, started) -> {
                 TopicView topic = byId.get(topicId);

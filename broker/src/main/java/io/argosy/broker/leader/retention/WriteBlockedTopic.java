@@ -22,6 +22,9 @@ public record WriteBlockedTopic(
         Optional<String> failedMessageTopic,
         boolean isMostlyPending) {
 
+    /** Stands for a share of nothing, with which a topic accepts a send only while it has no undeletable message. */
+    static final long SHARE_BYTES_MIN = 1;
+
     public WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes, Cause cause) {
         this(topic, group, limitBytes, cause, Optional.empty(), false);
     }
@@ -63,6 +66,11 @@ public record WriteBlockedTopic(
         }
         String quoted = ShellQuoting.quoteLastArgument(topic.name());
         String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
+        if (limitBytes == SHARE_BYTES_MIN && cause != Cause.RESERVE) {
+            return rejects
+                    + "the undeletable messages of other topics leave it no share of the storage; ask an operator to run"
+                    + " 'argosy cluster status', which names the full topics, or to raise " + more;
+        }
         if (failedMessageTopic.isPresent()) {
             return rejects + "its dead letters and retries fill its share of " + ByteSizes.format(limitBytes) + "; "
                     + (namesOtherNamespace(failedMessageTopic.get())

@@ -382,8 +382,6 @@ final class AdminRpcTable {
                 new SettingsSyncHandler(dependencies)::listSettings);
         var topicUses = new TopicUsesHandler(dependencies);
         addUnauditedRpc(AdminGrpc.getListTopicUsesMethod(), RequiredAccess.clusterSecret(), topicUses::listUses);
-        addUnauditedRpc(
-                AdminGrpc.getListRemovedSubscriptionsMethod(), RequiredAccess.clusterSecret(), topicUses::listRemoved);
         addUnauditedRpc(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
 
         var metadata = new RemoteMetadataLeader.Handler(dependencies.leader().metadata());

@@ -1,10 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.consume.SharedSubscriptions;
-import io.argosy.broker.leader.consume.SharedSubscriptions.Subscription;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.ListRemovedSubscriptionsRequest;
-import io.argosy.proto.v1.ListRemovedSubscriptionsResponse;
 import io.argosy.proto.v1.ListTopicUsesRequest;
 import io.argosy.proto.v1.ListTopicUsesResponse;
 
@@ -23,13 +19,8 @@ record TopicUsesHandler(AdminDependencies dependencies) {
             }
             var uses = response.addTopicsBuilder()
                     .setName(topic.name())
-                    .setUndeletable(dependencies.leader().backlogs().hasUndeletableMessages(topic));
-            for (Subscription subscription : subscriptions().subscriptionsOf(topic)) {
-                uses.addReadersBuilder()
-                        .setGroup(subscription.group())
-                        .setSinceMillis(subscription.sinceMillis())
-                        .setStartedAtLatest(subscription.startedAtLatest());
-            }
+                    .setUndeletable(dependencies.leader().backlogs().hasUndeletableMessages(topic))
+                    .addAllReaders(dependencies.leader().backlogs().readersForPeers(topic));
             size += 1 + uses.getReadersCount();
             if (size >= PAGE_SIZE) {
                 response.setNext(topic.name());
@@ -37,21 +28,5 @@ record TopicUsesHandler(AdminDependencies dependencies) {
             }
         }
         call.respond(response.build());
-    }
-
-    void listRemoved(ListRemovedSubscriptionsRequest request, AdminCall<ListRemovedSubscriptionsResponse> call) {
-        var response = ListRemovedSubscriptionsResponse.newBuilder().setStatus(AdminResponses.OK);
-        for (var subscription : request.getSubscriptionsList()) {
-            response.addRemovedMillis(dependencies
-                    .topics()
-                    .topic(subscription.getTopic())
-                    .map(topic -> subscriptions().removedMillis(subscription.getGroup(), topic))
-                    .orElse(0L));
-        }
-        call.respond(response.build());
-    }
-
-    private SharedSubscriptions subscriptions() {
-        return dependencies.consumeService().sharedSubscriptions();
     }
 }

@@ -132,7 +132,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         send("a", 1);
         Message first = receive(true).messages().get(0);
         advanceTime(31);
-        consumeService.admin().deleteGroup("g", 0, outcome -> {});
+        consumeService.admin().deleteGroup("g", outcome -> {});
         loop.runUntilIdle();
 
         assertThat(acknowledge(first)).isEqualTo(Code.INVALID_RECEIPT_HANDLE);

@@ -110,6 +110,17 @@ class SendLimitsTest extends SpaceFixture {
     }
 
     @Test
+    void topicWithoutAShareIsNotToldToDiscardItsMessages() {
+        new Topic("ledger", 0, 8_000).refuses = true;
+        Topic payments = new Topic("payments", 0, 10);
+        payments.refuses = true;
+
+        var block = new SendLimits(limits(), List.of(), backlogs()).blockOf(payments.backlog());
+
+        assertThat(block.orElseThrow().reason()).contains("other topics").doesNotContain("seek");
+    }
+
+    @Test
     void backlogAboveTheBudgetLeavesALittleSpaceForTheMessagesThatFail() {
         Topic ledger = new Topic("ledger", 0, 8_200);
         ledger.refuses = true;
@@ -145,7 +156,7 @@ class SendLimitsTest extends SpaceFixture {
 
         assertThat(block.isFilledByOwnMessages()).isFalse();
         assertThat(new WriteBlockedTopic(
-                                table.view(), Optional.empty(), 1, Cause.FOREVER, block.failedMessageTopic(), false)
+                                table.view(), Optional.empty(), 4_000, Cause.FOREVER, block.failedMessageTopic(), false)
                         .reason())
                 .contains("send the values again")
                 .doesNotContain("dlq redrive");

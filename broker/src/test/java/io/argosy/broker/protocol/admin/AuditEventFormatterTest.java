@@ -104,7 +104,6 @@ class AuditEventFormatterTest {
                         "ProbeBackupStore",
                         "ListChangedSettings",
                         "ListTopicUses",
-                        "ListRemovedSubscriptions",
                         "ChangePart",
                         "ConfirmLeader",
                         "AutoCreateTopics",
