@@ -18,8 +18,8 @@ import io.argosy.proto.v1.TokenIssuer;
 import java.io.IOException;
 import java.util.List;
 
-/** The data that level 23 has added, for {@link GoldenWriter}: an issuer that assumes verified addresses, and the deletion of an
- * acknowledged message behind an unread one. */
+/** The data that level 23 has added, for {@link GoldenWriter}: an issuer that assumes verified addresses, the deletion of an
+ * acknowledged message behind an unread one, an offset reset before such a gap, and a deletion that lists its gaps. */
 final class GoldenLevel23Features {
 
     /** {@link GoldenFeatures} stores it with the other cluster settings. */
@@ -29,19 +29,13 @@ final class GoldenLevel23Features {
             .build();
 
     private static final String TOPIC = "retried";
+    private static final String CUT_TOPIC = "cut-with-a-gap";
     private static final String GROUP = "retriers";
 
     private GoldenLevel23Features() {}
 
     static void writeSampleData(GoldenWriter writer, LocalCluster cluster) throws Exception {
-        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
-        try (ArgosyClient client = cluster.client();
-                Producer producer = client.producer().build()) {
-            for (int i = 0; i < 3; i++) {
-                producer.send(Message.of(TOPIC, ("job " + i).getBytes(UTF_8)));
-            }
-        }
-        int topicId = topicIdIn(cluster.broker(cluster.awaitLeader()).leader().state());
+        int topicId = createTopicWithThreeMessages(writer, cluster, TOPIC);
         var queue = new GroupQueueKey(GROUP, topicId, 0);
         writer.commit(new UpdateConsumerProgress(
                 GoldenWriter.now(),
@@ -51,10 +45,33 @@ final class GoldenLevel23Features {
                         new QueueChange(queue, new ProgressChange.Acked(1, 2)))));
         var end = new DeleteBefore.StartOffset(topicId, 0, 2);
         writer.commit(new DeleteBefore(GoldenWriter.now(), List.of(end), DeleteBefore.Cause.ACKNOWLEDGED));
+        writer.commit(new UpdateConsumerProgress(
+                GoldenWriter.now(),
+                List.of(GROUP),
+                List.of(new QueueChange(queue, new ProgressChange.OffsetReset(0, 1, 2)))));
+
+        int cutId = createTopicWithThreeMessages(writer, cluster, CUT_TOPIC);
+        writer.commit(new DeleteBefore(
+                GoldenWriter.now(),
+                List.of(new DeleteBefore.StartOffset(cutId, 0, 2)),
+                DeleteBefore.Cause.SPACE,
+                List.of(new DeleteBefore.Gap(cutId, 0, 1, 2))));
     }
 
-    private static int topicIdIn(ReplicatedState state) {
-        return state.topics().topic(TOPIC).orElseThrow().topicId();
+    private static int createTopicWithThreeMessages(GoldenWriter writer, LocalCluster cluster, String topic)
+            throws Exception {
+        writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.LONG_RETENTION));
+        try (ArgosyClient client = cluster.client();
+                Producer producer = client.producer().build()) {
+            for (int i = 0; i < 3; i++) {
+                producer.send(Message.of(topic, ("job " + i).getBytes(UTF_8)));
+            }
+        }
+        return idOf(cluster.broker(cluster.awaitLeader()).leader().state(), topic);
+    }
+
+    private static int idOf(ReplicatedState state, String topic) {
+        return state.topics().topic(topic).orElseThrow().topicId();
     }
 
     /** Checks a replica that has applied its whole log, or a restored one. */
@@ -65,7 +82,13 @@ final class GoldenLevel23Features {
 
         assertThat(state.features().current()).isEqualTo(23);
         assertThat(settings.getTokenIssuersList()).contains(ISSUER);
-        assertThat(state.queues().minOffset(topicIdIn(state), 0)).isZero();
-        assertThat(state.queues().contiguousStart(topicIdIn(state), 0)).isEqualTo(2);
+        assertThat(state.queues().minOffset(idOf(state, TOPIC), 0)).isZero();
+        assertThat(state.queues().contiguousStart(idOf(state, TOPIC), 0)).isEqualTo(2);
+        var progress = state.consumerGroups()
+                .copyProgress(new GroupQueueKey(GROUP, idOf(state, TOPIC), 0))
+                .orElseThrow();
+        assertThat(List.of(0L, 1L, 2L)).map(progress::isAcked).containsExactly(false, true, false);
+        assertThat(state.consumerGroups().messagesDeletedWithoutConsumerGroup(idOf(state, CUT_TOPIC)))
+                .isOne();
     }
 }
