@@ -128,8 +128,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a backward seek does not redeliver acknowledged messages",
                         "state/group/QueueProgress.java",
-                        "acked = new AckedOffsets(base);\n        leases.clear();",
-                        "leases.clear();",
+                        "acked = new AckedOffsets(base);\n        }",
+                        "}",
                         "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
                         "a message is delivered while its predecessor is in flight",

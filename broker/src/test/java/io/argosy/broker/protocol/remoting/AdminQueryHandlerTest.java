@@ -222,7 +222,8 @@ class AdminQueryHandlerTest {
         assertThat(adminClient.call(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
         assertThat(retries.getObjectList("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
-                .containsExactly("g1", "g1/2", "g1/3", "living");
+                .as("only the writable broker group would have further names")
+                .containsExactly("g1", "living");
     }
 
     private static RouteSource.BrokerGroup brokerGroup(String name, boolean connected) {
