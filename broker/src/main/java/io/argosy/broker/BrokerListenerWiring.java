@@ -146,6 +146,7 @@ final class BrokerListenerWiring {
         var topicUsesSync = new TopicUsesSync(leading, otherBrokerGroupConnections);
         leading.backlogs().setPeerTopics(topicUsesSync::mayProtect);
         leading.backlogs().setPeerReaders(topicUsesSync::readersOf);
+        leading.backlogs().setUnreportedReaders(topicUsesSync::hasUnreportedReader);
         peerSettingsCopier = new PeerSettingsCopier(
                 leading.settingsWait(),
                 () -> leading.brokerGroups().orElseThrow().survey(),

@@ -69,6 +69,26 @@ final class PeerTopicUsesTest {
     }
 
     @Test
+    void readerOfAPeerThatIsDownStaysProtectedAfterARestart() throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1)) {
+            Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
+            Broker first = storeReadMessage(cluster);
+            read(peer, "slow", LEDGER, 0);
+            awaitCopy(peer, first);
+            awaitCopy(peer, first);
+            await().atMost(TIMEOUT).until(first.leader().consumeService().metadataReplicator()::isIdle);
+            peer.close();
+            cluster.stopBroker(1);
+
+            try (Broker host = Broker.start(cluster.config(1), LocalCluster.FAIL_LOUDLY)) {
+                await().atMost(TIMEOUT)
+                        .ignoreExceptions()
+                        .until(() -> backlog(host, LEDGER).undeletableBytes() > 0);
+            }
+        }
+    }
+
+    @Test
     void consumerGroupThatStartsAtLatestProtectsNoStoredMessage() throws Exception {
         try (var cluster = LocalCluster.start(directory, 1)) {
             Broker peer = startPeer(cluster, LocalCluster.freeAddresses());

@@ -194,19 +194,23 @@ final class MessageOrigins {
         if (origin.isPresent()) {
             return origin.get().topicId();
         }
-        boolean isProtected = name.equals(OTHER_ORIGINS)
+        if (name.equals(OTHER_ORIGINS)
                 || mayBeProtectedOnPeer.test(name)
-                || mayBeProtectedOnPeer.test(Namespaces.join(Namespaces.prefixOf(holder.name()), name));
-        return isProtected ? PROTECTED_ON_PEER : NONE;
+                || mayBeProtectedOnPeer.test(Namespaces.join(Namespaces.prefixOf(holder.name()), name))) {
+            return PROTECTED_ON_PEER;
+        }
+        // The ID shows how much a restore of the topic would protect.
+        return topics.softDeletedTopics()
+                .filter(deleted -> deleted.name().equals(name))
+                .findFirst()
+                .map(TopicView::topicId)
+                .orElse(NONE);
     }
 
     /** A client that sends a retry itself may not know its namespace. */
     private Optional<TopicView> find(TopicView holder, String name) {
         return topics.topic(Namespaces.join(Namespaces.prefixOf(holder.name()), name))
-                .or(() -> topics.topic(name))
-                .or(() -> topics.softDeletedTopics()
-                        .filter(deleted -> deleted.name().equals(name))
-                        .findFirst());
+                .or(() -> topics.topic(name));
     }
 
     private static long unreadCount(Messages messages, FinishedMessages finished) {

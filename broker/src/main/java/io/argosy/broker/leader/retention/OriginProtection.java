@@ -187,7 +187,7 @@ final class OriginProtection {
 
     /** A client can name any origin in a retry, so a topic pays only for the consumer groups that read it. */
     boolean paysFor(TopicView origin, TopicView holder) {
-        return state.consumerGroups().hasProgress(groupOf(holder.name()), origin.topicId());
+        return state.consumerGroups().reads(groupOf(holder.name()), origin.topicId());
     }
 
     /** Returns the consumer group that owns a dead-letter or retry topic. */

@@ -20,6 +20,7 @@ final class SlowestOffsets {
     private Optional<String> redriveGroupWithoutOffsets;
 
     private boolean hasExpiredGroup;
+    private boolean hasUnnamedReader;
 
     SlowestOffsets(TopicView topic) {
         offsets = new long[topic.queueCount()];
@@ -58,14 +59,22 @@ final class SlowestOffsets {
         }
     }
 
+    /** Adds a consumer group that has read nothing, and whose name is unknown. */
+    void addUnnamedReader() {
+        hasUnnamedReader = true;
+    }
+
     long offset(int queueId) {
-        if (redriveGroupWithoutOffsets.isPresent()) {
+        if (redriveGroupWithoutOffsets.isPresent() || hasUnnamedReader) {
             return 0;
         }
         return groups[queueId] == null && hasExpiredGroup ? Long.MAX_VALUE : offsets[queueId];
     }
 
     Optional<String> group(int queueId) {
+        if (hasUnnamedReader) {
+            return Optional.empty();
+        }
         return Optional.ofNullable(groups[queueId]).map(redriveGroupWithoutOffsets::orElse);
     }
 }

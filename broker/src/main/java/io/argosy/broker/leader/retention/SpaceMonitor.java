@@ -4,6 +4,7 @@ import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import java.time.InstantSource;
 import java.util.List;
@@ -128,6 +129,10 @@ public final class SpaceMonitor {
         deferredLimitBytes = deferredBytes;
         latestPolicy = Optional.of(policy).filter(any -> hasSizes());
         return policy;
+    }
+
+    List<String> unstartedPeerReaders(TopicView topic) {
+        return backlogs.unstartedPeerReaders(topic);
     }
 
     /** Measures one topic now; empty if it is deleted. */

@@ -79,6 +79,7 @@ public final class TopicBacklogs {
     private final Map<Integer, BacklogMeter> estimatingMeters = new ConcurrentHashMap<>();
 
     private volatile Measurement lastMeasurement;
+    private volatile Predicate<TopicView> hasUnreportedReader = topic -> false;
     private volatile Function<String, Set<String>> peerReaders = topic -> Set.of();
 
     /**
@@ -129,6 +130,11 @@ public final class TopicBacklogs {
         peerReaders = readers;
     }
 
+    /** Sets the test of whether a peer that has not reported to this leader had a reader that has no progress here. It must not block. */
+    public void setUnreportedReaders(Predicate<TopicView> test) {
+        hasUnreportedReader = test;
+    }
+
     /**
      * Returns the consumer groups that need the topic's messages in every broker group, even before they reach it. Each broker group has its
      * own retries and redrives, and a consumer group that starts at the latest message needs no stored one.
@@ -145,20 +151,23 @@ public final class TopicBacklogs {
                 .toList();
     }
 
-    /** Returns a consumer group that reads the topic only in other broker groups, and so has read nothing here. */
-    private Optional<String> unstartedPeerReader(TopicView topic) {
+    /** Returns the consumer groups that read the topic only in other broker groups, and so have read nothing here. */
+    public List<String> unstartedPeerReaders(TopicView topic) {
         if (topic.isDeleted()) {
-            return Optional.empty();
+            return List.of();
         }
         return peerReaders.apply(topic.name()).stream()
                 .filter(group -> !groups.hasProgress(group, topic.topicId()))
-                .findFirst();
+                .toList();
     }
 
     private SlowestOffsets slowestOffsetsOfPeerReaders(TopicView topic) {
         var slowest = new SlowestOffsets(topic);
-        unstartedPeerReader(topic)
-                .ifPresent(group -> slowest.add(List.of(new FirstUnreadOffset(group, 0, 0)), name -> false));
+        if (topic.rejectsWhenFull() && hasUnreportedReader.test(topic)) {
+            slowest.addUnnamedReader();
+        }
+        unstartedPeerReaders(topic)
+                .forEach(group -> slowest.add(List.of(new FirstUnreadOffset(group, 0, 0)), name -> false));
         return slowest;
     }
 
@@ -217,7 +226,8 @@ public final class TopicBacklogs {
         if (topic.redriveConsumerGroup().isPresent()) {
             return Optional.empty();
         }
-        return unstartedPeerReader(topic)
+        return unstartedPeerReaders(topic).stream()
+                .findFirst()
                 .or(() -> groups.mostLaggingGroup(topic.topicId(), firstUnreadOffsets, ignoredGroupsOf(topic)));
     }
 

@@ -4,6 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ListTopicUsesRequest;
 import io.argosy.proto.v1.ListTopicUsesResponse;
@@ -13,16 +16,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Learns from the other broker groups which consumer groups read each topic there, and which topics have undeletable messages (ADR 116).
- * It keeps each peer's last report in memory. Thread-safe.
+ * It keeps each peer's last report in memory, and replicates only which {@code refuse} topics have a reader without progress here. Thread-safe.
  */
 public final class TopicUsesSync {
 
+    /** No user can have this name. A full table evicts records of their largest owner, so these displace none of a user. */
+    private static final String OWNER = " peers";
+
     private final LeaderWiring leader;
+    private final ConsumerMetadataReplicator records;
     private final BrokerGroupConnections connections;
 
     /** By the name of the broker group, and then by that of the topic. */
@@ -30,6 +38,7 @@ public final class TopicUsesSync {
 
     public TopicUsesSync(LeaderWiring leader, BrokerGroupConnections connections) {
         this.leader = leader;
+        this.records = leader.consumeService().metadataReplicator();
         this.connections = connections;
     }
 
@@ -66,7 +75,35 @@ public final class TopicUsesSync {
     public CompletableFuture<Boolean> copyFromAll(List<Peer> peers) {
         reports.keySet().retainAll(leader.state().directory().peerNames());
         return CompletableFuture.allOf(peers.stream().map(this::copyFrom).toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> true);
+                .thenApplyAsync(
+                        done -> recordUnstartedReaders(),
+                        leader.consumeService().progress().context().workers());
+    }
+
+    /** Returns whether an earlier report named a reader without progress here, and a peer has not reported to this process. */
+    public boolean hasUnreportedReader(TopicView topic) {
+        return !hasAllReports() && records.get(keyOf(topic)) != 0;
+    }
+
+    private boolean hasAllReports() {
+        return reports.keySet().containsAll(leader.state().directory().peerNames());
+    }
+
+    private boolean recordUnstartedReaders() {
+        boolean hasAllReports = hasAllReports();
+        for (TopicView topic : leader.state().topics().topicsMatching(TopicView::rejectsWhenFull)) {
+            if (!leader.backlogs().unstartedPeerReaders(topic).isEmpty()) {
+                records.put(OWNER, keyOf(topic), 1);
+            } else if (hasAllReports) {
+                records.remove(keyOf(topic));
+            }
+        }
+        return true;
+    }
+
+    private static UUID keyOf(TopicView topic) {
+        return PerUserLruCache.key("unstarted peer reader", Integer.toString(topic.topicId()))
+                .digest();
     }
 
     private CompletableFuture<Void> copyFrom(Peer peer) {

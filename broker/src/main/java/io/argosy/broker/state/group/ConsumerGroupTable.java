@@ -514,6 +514,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return queuesByTopicOf(name).containsKey(topicId);
     }
 
+    /** Like {@link #hasProgress}, but includes connected consumers by offset that have not committed yet. */
+    public boolean reads(String name, int topicId) {
+        return hasProgress(name, topicId) || readByOffset.test(name, topicId);
+    }
+
     /** Like {@link #hasProgress}, but a Kafka subscription without a commit does not count. */
     public synchronized boolean hasPosition(String name, int topicId) {
         return queuesOf(name, topicId).values().stream().anyMatch(queue -> queue.progress.hasPosition());

@@ -79,6 +79,9 @@ public sealed interface ProgressChange
         /** Records only that Kafka consumers have subscribed to the topic. */
         public static final Advanced SUBSCRIBED = new Advanced(0);
 
+        /** Records only that the consumer group reads the topic in another broker group. All stored messages count as its unread ones. */
+        public static final Advanced READS_IN_PEER = new Advanced(-1);
+
         @Override
         public void applyTo(QueueProgress progress) {
             progress.advanceBaseOffset(offset);

@@ -30,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -162,6 +163,37 @@ class NeededMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
+    void originPaysForAConnectedConsumerThatHasNotCommittedYet() {
+        createTopic("ledger", REFUSE);
+        int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
+        leader.groupTable.setReadByOffset((group, topicId) -> group.equals("payers"));
+        for (int i = 0; i < 50; i++) {
+            storeCopy(holder, "ledger");
+        }
+
+        assertThat(rejection(holder)).isEmpty();
+        assertThat(deadLetterRejection(holder, "ledger")).isEmpty();
+    }
+
+    @Test
+    void cutIsCountedForAConsumerGroupThatReadsOnlyInAnotherBrokerGroup() {
+        TopicBacklogs backlogs = newBacklogs();
+        backlogs.setPeerReaders(topic -> Set.of("remote"));
+        retention = leader.retention(
+                LogCapacity.fixed(LIMIT_BYTES), LIMIT_BYTES / 32, backlogs, beforeDeletion, leader.clock);
+        int clicks = createTopic("clicks", DELETE_OLDEST);
+        store(clicks, 420);
+        acknowledge("local", clicks, 0, 420);
+
+        settle();
+
+        assertThat(lostCount("remote")).isEqualTo(startOffset(clicks)).isPositive();
+        assertThat(leader.groupTable.hasPosition("remote", clicks)).isFalse();
+        change("remote", clicks, new ProgressChange.Opened(startOffset(clicks)));
+        assertThat(lostCount("remote")).isEqualTo(startOffset(clicks));
+    }
+
+    @Test
     void retentionExaminesAllDeadLettersBeforeItCuts() {
         createTopic("ledger", REFUSE);
         int holder = createLargeDeadLetterQueue();
@@ -285,7 +317,7 @@ class NeededMessagesTest extends GatedHistoryFixture {
     }
 
     @Test
-    void deadLettersOfADeletedTopicAreNotTakenForThoseOfAnotherBrokerGroup() {
+    void deadLettersOfADeletedTopicAreProtectedOnlyIfAnotherBrokerGroupProtectsThatTopic() {
         listBrokerGroups(true);
         createTopic("clicks", DELETE_OLDEST);
         int holder = createTopic(DEAD_LETTERS, DELETE_OLDEST);
@@ -293,7 +325,11 @@ class NeededMessagesTest extends GatedHistoryFixture {
 
         leader.commit(new DeleteTopic(now(), "clicks", now() + 1000));
 
-        assertThat(backlog(holder).undeletableBytes()).isZero();
+        TopicBacklogs backlogs = newBacklogs();
+        backlogs.setPeerTopics((peer, topic) -> false);
+        assertThat(backlogs.backlogOf(topic(holder)).undeletableBytes()).isZero();
+        backlogs.setPeerTopics((peer, topic) -> topic.equals("clicks"));
+        assertThat(backlogs.backlogOf(topic(holder)).undeletableBytes()).isPositive();
     }
 
     @ParameterizedTest
