@@ -116,8 +116,8 @@ public final class SendLimits {
 
     /**
      * Returns why a dead-letter or retry topic rejects a further protected message. A copy that counts against its origin is normally
-     * accepted, because the origin's sends are rejected instead. Only the copies of several consumer groups can exceed these bounds, and the
-     * message then waits in its origin.
+     * accepted, because the origin's sends are rejected instead. The bounds are reached by the copies of several consumer groups, or by
+     * those that a remoting consumer makes before its commit releases the originals. The message then waits in its origin.
      */
     Optional<String> copyRejectionReason(TopicView holder, boolean isPaid) {
         String rejects =
