@@ -145,8 +145,7 @@ final class BrokerListenerWiring {
         leading.retention().setSettingsWait(leading.settingsWait());
         var topicUsesSync = new TopicUsesSync(leading, otherBrokerGroupConnections);
         leading.backlogs().setPeerTopics(topicUsesSync::mayProtect);
-        leading.backlogs().setPeerReaders(topicUsesSync::readersOf);
-        leading.backlogs().setUnreportedReaders(topicUsesSync::hasUnreportedReader);
+        leading.backlogs().setPeerReaders(topicUsesSync.readers());
         peerSettingsCopier = new PeerSettingsCopier(
                 leading.settingsWait(),
                 () -> leading.brokerGroups().orElseThrow().survey(),

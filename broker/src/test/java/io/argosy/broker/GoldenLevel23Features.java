@@ -55,7 +55,8 @@ final class GoldenLevel23Features {
                 GoldenWriter.now(),
                 List.of(new DeleteBefore.StartOffset(cutId, 0, 2)),
                 DeleteBefore.Cause.SPACE,
-                List.of(new DeleteBefore.Gap(cutId, 0, 1, 2))));
+                List.of(new DeleteBefore.Gap(cutId, 0, 1, 2)),
+                List.of(cutId)));
     }
 
     private static int createTopicWithThreeMessages(GoldenWriter writer, LocalCluster cluster, String topic)

@@ -22,6 +22,8 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.BrokerGroupStage;
+import io.argosy.proto.v1.ChangeStageRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.DeadLetterProperties;
 import java.nio.ByteBuffer;
@@ -85,6 +87,23 @@ final class PeerTopicUsesTest {
                         .ignoreExceptions()
                         .until(() -> backlog(host, LEDGER).undeletableBytes() > 0);
             }
+        }
+    }
+
+    @Test
+    void readersOfADrainingPeerAreStoredWithoutAnOffset() throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1)) {
+            ReplicaAddresses addresses = LocalCluster.freeAddresses();
+            Broker peer = startPeer(cluster, addresses);
+            Broker host = storeReadMessage(cluster);
+            read(peer, "absent", LEDGER, 0);
+
+            var drain = ChangeStageRequest.newBuilder().setStage(BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING);
+            assertOk(cluster.admin(addresses.admin()).changeStage(drain.build()).getStatus());
+
+            await().atMost(TIMEOUT).until(() -> groups(host).hasProgress("absent", idOf(host, LEDGER)));
+            assertThat(groups(host).hasPosition("absent", idOf(host, LEDGER))).isFalse();
+            assertThat(backlog(host, LEDGER).slowestGroup()).contains("absent");
         }
     }
 

@@ -123,11 +123,19 @@ public record ProgressLog(LeaseContext context, LeaderSubscriptions subscription
 
     /** Makes retention count the consumer group for the topic, without giving it an offset to resume at. */
     public void subscribe(String group, int topicId) {
+        subscribe(group, topicId, ProgressChange.Advanced.SUBSCRIBED);
+    }
+
+    /** Like {@link #subscribe(String, int)}, for a consumer group of another broker group, which has not read the stored messages. */
+    public void adoptSubscription(String group, int topicId) {
+        subscribe(group, topicId, ProgressChange.Advanced.READS_IN_PEER);
+    }
+
+    private void subscribe(String group, int topicId, ProgressChange change) {
         if (!context.groupTable().hasProgress(group, topicId)
                 && !context.replicator().isOverloaded()) {
             GroupQueueKey queue = new GroupQueueKey(group, topicId, 0);
-            subscriptions.whenLeading(
-                    () -> context.replicator().enqueue(queue, ProgressChange.Advanced.SUBSCRIBED), () -> {});
+            subscriptions.whenLeading(() -> context.replicator().enqueue(queue, change), () -> {});
         }
     }
 }

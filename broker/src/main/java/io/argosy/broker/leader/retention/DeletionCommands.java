@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Proposes a deletion of retention as {@link DeleteBefore} commands of bounded size. Each lists the gaps and aborted records that it deletes,
  * so that they are not counted as a loss. Runs on the thread of its {@link JobSteps}, and blocks on the disk.
  */
-record DeletionCommands(ReplicatedState state, JobSteps steps, InstantSource clock) {
+record DeletionCommands(ReplicatedState state, SpaceMonitor space, JobSteps steps, InstantSource clock) {
 
     private static final Logger log = LoggerFactory.getLogger(DeletionCommands.class);
 
@@ -61,7 +61,21 @@ record DeletionCommands(ReplicatedState state, JobSteps steps, InstantSource clo
                 remaining.addFirst(new Remainder(start, searchedEnd));
             }
         }
-        return new DeleteBefore(clock.millis(), offsets, cause, gaps);
+        return new DeleteBefore(clock.millis(), offsets, cause, gaps, topicIdsWithPeerReaders(offsets));
+    }
+
+    private List<Integer> topicIdsWithPeerReaders(List<StartOffset> offsets) {
+        if (!state.features().isOn(Feature.FINISHED_MESSAGE_GAPS)) {
+            return List.of();
+        }
+        return offsets.stream()
+                .map(StartOffset::topicId)
+                .distinct()
+                .filter(topicId -> state.topics()
+                        .topic(topicId)
+                        .filter(space::hasPeerReader)
+                        .isPresent())
+                .toList();
     }
 
     private long firstSearchOffset(StartOffset start, Cause cause) {

@@ -12,10 +12,6 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.group.ProgressChange;
-import io.argosy.broker.state.group.UpdateConsumerProgress;
-import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.history.DropHistoryFile;
@@ -26,7 +22,6 @@ import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.topic.TopicView;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -89,7 +84,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
         this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
-        this.deletions = new DeletionCommands(state, steps, dependencies.clock());
+        this.deletions = new DeletionCommands(state, dependencies.space(), steps, dependencies.clock());
         this.remover = new FinishedMessageRemover(dependencies, job, deletions, steps);
         this.compactor = new Compactor(new Compactor.Dependencies(state, job, steps, dependencies.clock()));
     }
@@ -269,34 +264,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
             }
         }
         lastCut = offsets.isEmpty() ? lastCut : deletedFractions(before, offsets);
-        if (!state.features().isOn(Feature.SPACE_CUTS)) {
-            return delete(offsets, DeleteBefore.Cause.RETENTION, check);
-        }
-        return storePeerReaders(offsets).thenCompose(done -> delete(offsets, DeleteBefore.Cause.SPACE, check));
-    }
-
-    /** A loss is counted only for a consumer group that this broker group has stored. The cut goes on even if a full log rejects that. */
-    private CompletableFuture<Void> storePeerReaders(List<StartOffset> offsets) {
-        List<QueueChange> changes = new ArrayList<>();
-        offsets.stream()
-                .map(StartOffset::topicId)
-                .distinct()
-                .flatMap(topicId -> state.topics().topic(topicId).stream())
-                .forEach(topic -> {
-                    for (String group : dependencies.space().unstartedPeerReaders(topic)) {
-                        changes.add(new QueueChange(
-                                new GroupQueueKey(group, topic.topicId(), 0), ProgressChange.Advanced.READS_IN_PEER));
-                    }
-                });
-        if (changes.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        List<String> groups = changes.stream()
-                .map(change -> change.queue().group())
-                .distinct()
-                .toList();
-        var command = new UpdateConsumerProgress(dependencies.clock().millis(), groups, changes);
-        return steps.await(done -> dependencies.proposer().propose(command, outcome -> done.complete(null)));
+        return delete(
+                offsets,
+                state.features().isOn(Feature.SPACE_CUTS) ? DeleteBefore.Cause.SPACE : DeleteBefore.Cause.RETENTION,
+                check);
     }
 
     /** Returns by topic ID which part of its messages lies below the offsets. */

@@ -20,7 +20,8 @@ final class SlowestOffsets {
     private Optional<String> redriveGroupWithoutOffsets;
 
     private boolean hasExpiredGroup;
-    private boolean hasUnnamedReader;
+    private boolean hasPeerReader;
+    private Optional<String> peerReader = Optional.empty();
 
     SlowestOffsets(TopicView topic) {
         offsets = new long[topic.queueCount()];
@@ -59,21 +60,22 @@ final class SlowestOffsets {
         }
     }
 
-    /** Adds a consumer group that has read nothing, and whose name is unknown. */
-    void addUnnamedReader() {
-        hasUnnamedReader = true;
+    /** Adds a consumer group of another broker group, which has read nothing here. Its name may be unknown. */
+    void addPeerReader(Optional<String> name) {
+        hasPeerReader = true;
+        peerReader = name;
     }
 
     long offset(int queueId) {
-        if (redriveGroupWithoutOffsets.isPresent() || hasUnnamedReader) {
+        if (redriveGroupWithoutOffsets.isPresent() || hasPeerReader) {
             return 0;
         }
         return groups[queueId] == null && hasExpiredGroup ? Long.MAX_VALUE : offsets[queueId];
     }
 
     Optional<String> group(int queueId) {
-        if (hasUnnamedReader) {
-            return Optional.empty();
+        if (hasPeerReader) {
+            return redriveGroupWithoutOffsets.or(() -> peerReader);
         }
         return Optional.ofNullable(groups[queueId]).map(redriveGroupWithoutOffsets::orElse);
     }

@@ -131,8 +131,8 @@ public final class SpaceMonitor {
         return policy;
     }
 
-    List<String> unstartedPeerReaders(TopicView topic) {
-        return backlogs.unstartedPeerReaders(topic);
+    boolean hasPeerReader(TopicView topic) {
+        return backlogs.hasPeerReader(topic);
     }
 
     /** Measures one topic now; empty if it is deleted. */

@@ -25,12 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -79,8 +77,7 @@ public final class TopicBacklogs {
     private final Map<Integer, BacklogMeter> estimatingMeters = new ConcurrentHashMap<>();
 
     private volatile Measurement lastMeasurement;
-    private volatile Predicate<TopicView> hasUnreportedReader = topic -> false;
-    private volatile Function<String, Set<String>> peerReaders = topic -> Set.of();
+    private volatile PeerReaders peerReaders = PeerReaders.NONE;
 
     /**
      * Creates measurements that read no message, and so cannot tell the origins of dead letters and retries apart.
@@ -125,18 +122,17 @@ public final class TopicBacklogs {
         return origins.hasProtection(topic);
     }
 
-    /** Sets the lookup of the consumer groups that read the named topic in other broker groups. It must not block. */
-    public void setPeerReaders(Function<String, Set<String>> readers) {
+    public void setPeerReaders(PeerReaders readers) {
         peerReaders = readers;
     }
 
-    /** Sets the test of whether a peer that has not reported to this leader had a reader that has no progress here. It must not block. */
-    public void setUnreportedReaders(Predicate<TopicView> test) {
-        hasUnreportedReader = test;
+    /** Returns whether a deletion in the topic is a loss for a consumer group that has no count in this broker group. */
+    boolean hasPeerReader(TopicView topic) {
+        return peerReaders.of(topic).need() != PeerReaders.Need.NOTHING;
     }
 
     /**
-     * Returns the consumer groups that need the topic's messages in every broker group, even before they reach it. Each broker group has its
+     * Returns the consumer groups that read the topic in every broker group, even before they reach it. Each broker group has its
      * own retries and redrives, and a consumer group that starts at the latest message needs no stored one.
      */
     public List<String> readersForPeers(TopicView topic) {
@@ -144,30 +140,18 @@ public final class TopicBacklogs {
             return List.of();
         }
         return groups.consumerGroupsOf(topic.topicId()).stream()
-                .filter(group -> !ignoredGroupsOf(topic).test(group)
-                        && !group.startsWith(ResourceNames.REDRIVE_PREFIX)
+                .filter(group -> !group.startsWith(ResourceNames.REDRIVE_PREFIX)
                         && !ResourceNames.isToolConsumerGroup(group)
                         && !groups.settings(group).startsAtTheEnd())
                 .toList();
     }
 
-    /** Returns the consumer groups that read the topic only in other broker groups, and so have read nothing here. */
-    public List<String> unstartedPeerReaders(TopicView topic) {
-        if (topic.isDeleted()) {
-            return List.of();
-        }
-        return peerReaders.apply(topic.name()).stream()
-                .filter(group -> !groups.hasProgress(group, topic.topicId()))
-                .toList();
-    }
-
     private SlowestOffsets slowestOffsetsOfPeerReaders(TopicView topic) {
         var slowest = new SlowestOffsets(topic);
-        if (topic.rejectsWhenFull() && hasUnreportedReader.test(topic)) {
-            slowest.addUnnamedReader();
+        PeerReaders.Readers readers = peerReaders.of(topic);
+        if (readers.need() == PeerReaders.Need.MESSAGES) {
+            slowest.addPeerReader(readers.names().stream().findFirst());
         }
-        unstartedPeerReaders(topic)
-                .forEach(group -> slowest.add(List.of(new FirstUnreadOffset(group, 0, 0)), name -> false));
         return slowest;
     }
 
@@ -226,12 +210,13 @@ public final class TopicBacklogs {
         if (topic.redriveConsumerGroup().isPresent()) {
             return Optional.empty();
         }
-        return unstartedPeerReaders(topic).stream()
+        return peerReaders.of(topic).names().stream()
                 .findFirst()
                 .or(() -> groups.mostLaggingGroup(topic.topicId(), firstUnreadOffsets, ignoredGroupsOf(topic)));
     }
 
-    private Predicate<String> ignoredGroupsOf(TopicView topic) {
+    /** Returns the test for the consumer groups whose absence has ended their protection in the topic. */
+    public Predicate<String> ignoredGroupsOf(TopicView topic) {
         return topic.keepsAbsentConsumerGroups() ? group -> false : isGroupExpired;
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ListTopicUsesRequest;
 import io.argosy.proto.v1.ListTopicUsesResponse;
@@ -17,11 +18,18 @@ record TopicUsesHandler(AdminDependencies dependencies) {
             if (topic.name().compareTo(request.getAfter()) <= 0) {
                 continue;
             }
+            TopicBacklogs backlogs = dependencies.leader().backlogs();
             var uses = response.addTopicsBuilder()
                     .setName(topic.name())
-                    .setUndeletable(dependencies.leader().backlogs().hasUndeletableMessages(topic))
-                    .addAllReaders(dependencies.leader().backlogs().readersForPeers(topic));
-            size += 1 + uses.getReadersCount();
+                    .setUndeletable(backlogs.hasUndeletableMessages(topic));
+            for (String group : backlogs.readersForPeers(topic)) {
+                if (backlogs.ignoredGroupsOf(topic).test(group)) {
+                    uses.addExpiredReaders(group);
+                } else {
+                    uses.addReaders(group);
+                }
+            }
+            size += 1 + uses.getReadersCount() + uses.getExpiredReadersCount();
             if (size >= PAGE_SIZE) {
                 response.setNext(topic.name());
                 break;

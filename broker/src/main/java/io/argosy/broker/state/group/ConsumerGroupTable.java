@@ -957,6 +957,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         List<QueueDeletion> deletions = QueueDeletion.of(topicId, offsetsByQueue, command);
         long millis = command.timestampMillis();
+        if (command.topicIdsWithPeerReaders().contains(topicId)) {
+            deletionCounts.countForTopic(topicId, deletions, millis);
+        }
         if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
             storedReaders(topicId).forEach(group -> countBeforeGaps(group, topicId, deletions, millis));
             return;

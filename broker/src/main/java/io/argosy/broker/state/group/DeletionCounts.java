@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Counts the messages that retention deleted unread, per consumer group and queue. A topic has a count of its own for the
- * time in which no consumer group reads it, and a dead-letter queue for the time before its first redrive.
+ * time in which no consumer group reads it, or one reads it only in another broker group, and a dead-letter queue for the time before its first redrive.
  *
  * <p>A trim does not touch the counts. A count is a stored number for the offsets below a stored offset, plus the unread
  * messages between that offset and the queue's minimum offset. The second part is added to the first just before a change
@@ -253,6 +253,19 @@ public final class DeletionCounts {
     void countWithoutGapsOfTopic(int topicId, List<QueueDeletion> deletions) {
         if (!hasConsumerGroup(topicId)) {
             countWithoutGaps(NO_GROUP, topicId, Map.of(), deletions);
+        }
+    }
+
+    /** Adds the deleted messages to the topic's own count, even if it has consumer groups. */
+    void countForTopic(int topicId, List<QueueDeletion> deletions, long millis) {
+        recordLoss(NO_GROUP, topicId, Map.of(), deletions, millis);
+        for (QueueDeletion deletion : deletions) {
+            var queue = new StoredQueue(NO_GROUP, topicId, deletion.queueId());
+            if (hasConsumerGroup(topicId)) {
+                // Earlier deletions were counted only for the consumer groups.
+                put(queue, new Count(firstUncountedOffset(queue), get(queue).messages));
+            }
+            countNow(queue, EMPTY_PROGRESS, deletion);
         }
     }
 

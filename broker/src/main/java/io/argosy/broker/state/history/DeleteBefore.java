@@ -12,8 +12,15 @@ import java.util.List;
  *
  * @param gaps the deleted offsets that have no message or an aborted one, and so are no loss. Only the leader can read them from history
  *     files. Empty below feature level 23
+ * @param topicIdsWithPeerReaders the topics that count the deletion as their own loss, because a consumer group that reads them in another
+ *     broker group has no count here. Empty below feature level 23
  */
-public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Cause cause, List<Gap> gaps)
+public record DeleteBefore(
+        long timestampMillis,
+        List<StartOffset> offsets,
+        Cause cause,
+        List<Gap> gaps,
+        List<Integer> topicIdsWithPeerReaders)
         implements Command {
 
     /** Bounds the time that applying a command takes. */
@@ -55,7 +62,7 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
     }
 
     public DeleteBefore(long timestampMillis, List<StartOffset> offsets, Cause cause) {
-        this(timestampMillis, offsets, cause, List.of());
+        this(timestampMillis, offsets, cause, List.of(), List.of());
     }
 
     @Override
@@ -65,20 +72,23 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
 
     @Override
     public ByteBuffer encode() {
-        boolean hasCause = cause != Cause.RETENTION || !gaps.isEmpty();
-        int gapBytes = gaps.isEmpty() ? 0 : 4 + 24 * gaps.size();
-        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (hasCause ? 1 : 0) + gapBytes)
+        boolean hasLists = !gaps.isEmpty() || !topicIdsWithPeerReaders.isEmpty();
+        boolean hasCause = cause != Cause.RETENTION || hasLists;
+        int listBytes = hasLists ? 8 + 24 * gaps.size() + 4 * topicIdsWithPeerReaders.size() : 0;
+        ByteBuffer out = CommandCodec.allocate(this, 4 + 16 * offsets.size() + (hasCause ? 1 : 0) + listBytes)
                 .putInt(offsets.size());
         offsets.forEach(start -> out.putInt(start.topicId).putInt(start.queueId).putLong(start.offset));
         if (hasCause) {
             out.put(cause.code);
         }
-        if (!gaps.isEmpty()) {
+        if (hasLists) {
             out.putInt(gaps.size());
             gaps.forEach(gap -> out.putInt(gap.topicId)
                     .putInt(gap.queueId)
                     .putLong(gap.from)
                     .putLong(gap.to));
+            out.putInt(topicIdsWithPeerReaders.size());
+            topicIdsWithPeerReaders.forEach(out::putInt);
         }
         return out.flip();
     }
@@ -96,6 +106,7 @@ public record DeleteBefore(long timestampMillis, List<StartOffset> offsets, Caus
                         in.hasRemaining()
                                 ? CommandCodec.getList(
                                         in, () -> new Gap(in.getInt(), in.getInt(), in.getLong(), in.getLong()))
-                                : List.of()));
+                                : List.of(),
+                        in.hasRemaining() ? CommandCodec.getList(in, in::getInt) : List.of()));
     }
 }

@@ -40,8 +40,8 @@
  *
  * <pre>
  * DELETE_BEFORE  count (4); each: topic ID (4), queue ID (4), offset (8). Then the code of the cause (1), unless it is 0
- *                and no gaps follow. From feature level 23 on, if there are gaps: count (4); each: topic ID (4), queue ID (4), first
- *                offset (8), end offset (8)
+ *                and no lists follow. From feature level 23 on, unless both are empty: the count of the gaps (4); each: topic ID (4),
+ *                queue ID (4), first offset (8), end offset (8); then the count (4) and the IDs (4) of the topics with readers in peers
  * ADD_FILE       size (4), CRC-32C (4), position of the filter (4), extents (4); each: the fields of HistoryExtent in order
  * COMMIT_FILES   expected trim index (8), expected moved index (8), new moved index (8); staged and retired files, each as a
  *                count (4) and IDs (8); if the job compacts, the fields of CompactionProgress in order

@@ -30,10 +30,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dead letters, retries, absent consumer groups and long retention periods in a full storage. The limit holds 500 messages. */
@@ -175,22 +175,29 @@ class NeededMessagesTest extends GatedHistoryFixture {
         assertThat(deadLetterRejection(holder, "ledger")).isEmpty();
     }
 
-    @Test
-    void cutIsCountedForAConsumerGroupThatReadsOnlyInAnotherBrokerGroup() {
+    @ParameterizedTest
+    @EnumSource(names = {"LOSS_COUNT", "MESSAGES"})
+    void deletionIsCountedForTheTopicWhileAConsumerGroupReadsOnlyInAnotherBrokerGroup(PeerReaders.Need need) {
         TopicBacklogs backlogs = newBacklogs();
-        backlogs.setPeerReaders(topic -> Set.of("remote"));
         retention = leader.retention(
                 LogCapacity.fixed(LIMIT_BYTES), LIMIT_BYTES / 32, backlogs, beforeDeletion, leader.clock);
         int clicks = createTopic("clicks", DELETE_OLDEST);
         store(clicks, 420);
         acknowledge("local", clicks, 0, 420);
-
         settle();
+        long deletedEarlier = startOffset(clicks);
 
-        assertThat(lostCount("remote")).isEqualTo(startOffset(clicks)).isPositive();
-        assertThat(leader.groupTable.hasPosition("remote", clicks)).isFalse();
-        change("remote", clicks, new ProgressChange.Opened(startOffset(clicks)));
-        assertThat(lostCount("remote")).isEqualTo(startOffset(clicks));
+        backlogs.setPeerReaders(topic -> new PeerReaders.Readers(need, List.of()));
+        store(clicks, 200);
+        acknowledge("local", clicks, 420, 200);
+        settle();
+        restart();
+
+        assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(clicks))
+                .isEqualTo(startOffset(clicks) - deletedEarlier)
+                .isPositive();
+        assertThat(leader.groupTable.lastLossMillis("", clicks)).isPositive();
+        assertThat(leader.groupTable.groups()).containsExactly("local");
     }
 
     @Test
