@@ -1016,12 +1016,18 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** See {@link io.argosy.broker.state.queue.CutOffsets.LossCounter}. Applier thread only. */
-    public synchronized long startOfCountedLoss(int topicId, int queueId, long end) {
+    public synchronized long startOfCountedLoss(int topicId, int queueId, long end, DeleteBefore.Cause cause) {
         long start = deletionCounts.startOfCountedLossOfTopic(topicId, queueId, end);
         for (String name : deletionCounts.consumerGroupsOf(topicId)) {
             int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
             var queue = new StoredQueue(groupId, topicId, queueId);
-            start = Math.min(start, deletionCounts.startOfCountedLoss(queue, queuesOf(name, topicId), end));
+            long counted = deletionCounts.startOfCountedLoss(queue, queuesOf(name, topicId), end);
+            if (cause == DeleteBefore.Cause.ACKNOWLEDGED) {
+                // Delivered messages stay between the gaps, and are not counted.
+                counted =
+                        Math.max(counted, deletionCounts.firstOffsetCountedBeforeGaps(queue, queuesOf(name, topicId)));
+            }
+            start = Math.min(start, counted);
         }
         return start;
     }

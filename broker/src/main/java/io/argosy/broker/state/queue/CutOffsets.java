@@ -16,14 +16,14 @@ public final class CutOffsets {
     @FunctionalInterface
     public interface LossCounter {
         /** Returns the lowest retained offset from which all offsets below {@code end} will be counted; {@code end} if there is none. */
-        long startOfCountedLoss(int topicId, int queueId, long end);
+        long startOfCountedLoss(int topicId, int queueId, long end, DeleteBefore.Cause cause);
     }
 
     private final StartOffsets cutEnds;
     private final StartOffsets skipFloors;
     private final StartOffsets contiguousStarts;
     private BooleanSupplier storesSkipFloors = () -> false;
-    private LossCounter lossCounter = (topicId, queueId, end) -> end;
+    private LossCounter lossCounter = (topicId, queueId, end, cause) -> end;
 
     CutOffsets(StateStore store) {
         cutEnds = StartOffsets.ofCuts(store);
@@ -81,7 +81,7 @@ public final class CutOffsets {
             skipFloors.raise(topicId, queueId, lastCutEnd);
             return;
         }
-        long countedFrom = lossCounter.startOfCountedLoss(topicId, queueId, end);
+        long countedFrom = lossCounter.startOfCountedLoss(topicId, queueId, end, cause);
         if (countedFrom > lastCutEnd) {
             skipFloors.raise(topicId, queueId, countedFrom);
         }

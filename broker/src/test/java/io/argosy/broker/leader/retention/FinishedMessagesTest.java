@@ -210,6 +210,10 @@ class FinishedMessagesTest extends GatedHistoryFixture {
         sendAcknowledged("workers", jobs, 490);
 
         assertThat(offsets(jobs)).startsWith(0L, 5L, 6L).doesNotContain(7L);
+        assertThat(List.of(6L, 7L))
+                .as("a reader by offset skips only the counted ones")
+                .map(offset -> leader.queues.isCountedCutFrom(jobs, 0, offset))
+                .containsExactly(false, true);
     }
 
     @Test

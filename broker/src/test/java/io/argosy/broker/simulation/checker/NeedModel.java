@@ -6,11 +6,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -146,6 +148,9 @@ public final class NeedModel {
 
         /** Whether a consumer group, or a topic without one, may have counted its deletion. */
         boolean mayBeCounted;
+
+        /** The consumer groups for which it can count as lost even while it is stored. */
+        final Set<String> mayBeLostTo = new HashSet<>();
 
         Message(Topic topic, int queueId, long offset, long bytes, long storedMillis) {
             this.topic = topic;
@@ -362,13 +367,25 @@ public final class NeedModel {
         Topic topic = message.topic;
         topic.queues.get(message.queueId).retained.remove(message.offset);
         message.deletedMillis = millis;
-        message.mayBeCounted = !message.wasAbortedAt(millis)
+        message.mayBeCounted |= !message.wasAbortedAt(millis)
                 && (topic.groups.isEmpty()
                         || topic.groups.values().stream()
                                 .anyMatch(group -> !message.ackOf(group).isConfirmed() || mayBeRemoved(group)));
         Transaction transaction = message.transaction;
         if (transaction != null && !transaction.commit.isSent()) {
             transaction.deletedRecord = message;
+        }
+    }
+
+    /** An expired consumer group loses its unread messages before a gap at once, although they stay until a job, or for others. */
+    void onGapAnnouncedAfter(Message message) {
+        for (Group group : message.topic.groups.values()) {
+            if (!group.topic.settings.refuses
+                    && mayBeExpired(group)
+                    && !message.ackOf(group).isConfirmed()) {
+                message.mayBeCounted = true;
+                message.mayBeLostTo.add(group.name);
+            }
         }
     }
 

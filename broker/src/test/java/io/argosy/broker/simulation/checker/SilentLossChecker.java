@@ -6,6 +6,7 @@ import io.argosy.broker.simulation.checker.NeedModel.Message;
 import io.argosy.broker.simulation.checker.NeedModel.Transaction;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -54,6 +55,11 @@ public final class SilentLossChecker {
 
     // ---- Kafka consumers
 
+    public void onGapsAnnounced(Map<Queue, Long> endOffsets) {
+        endOffsets.forEach((queue, end) ->
+                needs.queue(queue).retained.headMap(end).values().forEach(needs::onGapAnnouncedAfter));
+    }
+
     /** A fetch without a consumer group has passed the offsets in [from, to) with neither a record nor an error. */
     public void onSkipped(Queue queue, long from, long to) {
         for (Message message : between(queue, from, to)) {
@@ -71,7 +77,7 @@ public final class SilentLossChecker {
     public void onSkippedByGroup(String name, Queue queue, long from, long to) {
         Group group = needs.group(name);
         for (Message message : between(queue, from, to)) {
-            if (message.isSurelyUnreadBy(group) && !message.isDeleted()) {
+            if (message.isSurelyUnreadBy(group) && !message.isDeleted() && !message.mayBeLostTo.contains(name)) {
                 throw new RuleViolation(Rule.NO_SILENT_SKIP, "", name + " skips " + message + ", which is stored");
             }
         }
@@ -108,8 +114,12 @@ public final class SilentLossChecker {
                         .filter(message -> message.isSurelyUnreadBy(group))
                         .count(),
                 deleted.stream()
-                        .filter(message -> message.ackOf(group).confirmedMillis >= message.deletedMillis)
-                        .count());
+                                .filter(message -> message.ackOf(group).confirmedMillis >= message.deletedMillis)
+                                .count()
+                        + group.topic.retained().stream()
+                                .filter(message -> message.mayBeLostTo.contains(name)
+                                        && !message.ackOf(group).isConfirmed())
+                                .count());
     }
 
     /** @param count the messages that the broker reports as deleted while the topic had no consumer group */
@@ -144,6 +154,7 @@ public final class SilentLossChecker {
             for (Message message : group.topic.retained()) {
                 if (!removedGroups.contains(group.name)
                         && message.isSurelyCommitted()
+                        && !message.mayBeLostTo.contains(group.name)
                         && !message.ackOf(group).isSent()) {
                     return Optional.of(
                             new RuleViolation(Rule.AT_LEAST_ONCE, "", group.name + " does not get " + message));

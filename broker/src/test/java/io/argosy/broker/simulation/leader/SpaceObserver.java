@@ -198,7 +198,9 @@ final class SpaceObserver {
         command.offsets()
                 .forEach(start -> offsets.put(new Queue(nameOf(start.topicId()), start.queueId()), start.offset()));
         simulation.checker().recordEvent("a deletion with the cause " + command.cause() + " ends at " + offsets);
-        if (command.cause() != DeleteBefore.Cause.ACKNOWLEDGED) {
+        if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
+            simulation.checker().losses().onGapsAnnounced(offsets);
+        } else {
             checker().onCut(offsets, millis);
         }
     }
