@@ -11,6 +11,7 @@ import io.argosy.broker.leader.retention.TopicBacklog;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishSettings;
@@ -104,6 +105,27 @@ final class PeerTopicUsesTest {
             await().atMost(TIMEOUT).until(() -> groups(host).hasProgress("absent", idOf(host, LEDGER)));
             assertThat(groups(host).hasPosition("absent", idOf(host, LEDGER))).isFalse();
             assertThat(backlog(host, LEDGER).slowestGroup()).contains("absent");
+        }
+    }
+
+    @Test
+    void deletedTopicStillCountsTheLossesOfItsReaderInAPeer() throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1)) {
+            Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
+            Broker host = storeReadMessage(cluster);
+            read(peer, "slow", LEDGER, 0);
+            awaitCopy(peer, host);
+            awaitCopy(peer, host);
+            int topicId = idOf(host, LEDGER);
+
+            commit(host, new DeleteTopic(now(host), LEDGER, Long.MAX_VALUE));
+
+            var deleted = host.leader()
+                    .state()
+                    .topics()
+                    .topicIncludingDeleted(topicId)
+                    .orElseThrow();
+            assertThat(host.leader().backlogs().hasPeerReader(deleted)).isTrue();
         }
     }
 

@@ -72,7 +72,7 @@ record DeletionCommands(ReplicatedState state, SpaceMonitor space, JobSteps step
                 .map(StartOffset::topicId)
                 .distinct()
                 .filter(topicId -> state.topics()
-                        .topic(topicId)
+                        .topicIncludingDeleted(topicId)
                         .filter(space::hasPeerReader)
                         .isPresent())
                 .toList();

@@ -9,7 +9,7 @@ public interface PeerReaders {
 
     PeerReaders NONE = topic -> Readers.NONE;
 
-    /** What such consumer groups need. The codes are stored, and ascend with the need. */
+    /** The need of such consumer groups. The codes are stored, and ascend with the need. */
     enum Need {
         NOTHING(0),
         /** All have expired, so the deleted messages are only counted. */

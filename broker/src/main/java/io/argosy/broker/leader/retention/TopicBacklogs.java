@@ -127,7 +127,7 @@ public final class TopicBacklogs {
     }
 
     /** Returns whether a deletion in the topic is a loss for a consumer group that has no count in this broker group. */
-    boolean hasPeerReader(TopicView topic) {
+    public boolean hasPeerReader(TopicView topic) {
         return peerReaders.of(topic).need() != PeerReaders.Need.NOTHING;
     }
 

@@ -41,7 +41,8 @@ final class PeerReaderTracker implements PeerReaders {
     @Override
     public Readers of(TopicView topic) {
         if (topic.isDeleted()) {
-            return Readers.NONE;
+            // No peer reports a deleted topic, but its readers return with it.
+            return records.get(keyOf(topic)) == 0 ? Readers.NONE : new Readers(Need.LOSS_COUNT, List.of());
         }
         Set<String> names = new TreeSet<>();
         boolean hasExpired = false;
