@@ -44,8 +44,10 @@ final class BlockedCuts {
         blockedSinceMillis.values().removeIf(Map::isEmpty);
     }
 
-    boolean rejectsSends(int topicId) {
-        return isBlockedFor(topicId, REJECTION_DELAY);
+    /** @param usedRatio the usage of the storage. From the bound on undeletable messages, the remaining space is for the other topics */
+    boolean rejectsSends(int topicId, double usedRatio) {
+        return isBlockedFor(
+                topicId, usedRatio >= StorageThresholds.THRESHOLDS.undeletable() ? Duration.ZERO : REJECTION_DELAY);
     }
 
     boolean isUndeletable(int topicId) {

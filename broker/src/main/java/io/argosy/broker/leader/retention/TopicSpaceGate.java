@@ -187,7 +187,7 @@ public final class TopicSpaceGate implements WriteGate {
     }
 
     private Optional<WriteBlockedTopic> writeBlockOf(TopicView configured) {
-        if (backlogs.blockedCuts().rejectsSends(configured.topicId())) {
+        if (backlogs.blockedCuts().rejectsSends(configured.topicId(), logSpace.logUsedRatio())) {
             return Optional.of(
                     new WriteBlockedTopic(configured, Optional.empty(), 0, WriteBlockedTopic.Cause.OPEN_BRANCH));
         }

@@ -144,7 +144,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
                 .setQueueId(queueId)
                 .setFromOffset(from)
                 .setToOffset(to)
-                .setAgain(Math.max(0, unreadAfter - unread))
+                .setAgain(request.getAheadOnly() ? 0 : Math.max(0, unreadAfter - unread))
                 .setSkipped(to > from ? Math.max(0, unread - unreadAfter) : 0)
                 .build();
     }

@@ -209,6 +209,16 @@ final class OpenTransactionRetentionTest extends HistoryFixture {
     }
 
     @Test
+    void blockedCutRejectsItsTopicAtOnceWhenLittleSpaceIsLeft() {
+        openBranch();
+        store(orders, 410);
+
+        retention.check();
+
+        assertThat(rejectionOf(orders).orElseThrow()).contains("coordinator");
+    }
+
+    @Test
     void branchDoesNotKeepTheMessagesOfADeletedTopic() {
         openBranch();
         store(orders, 390);

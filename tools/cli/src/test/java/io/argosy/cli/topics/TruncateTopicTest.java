@@ -114,6 +114,7 @@ final class TruncateTopicTest extends ClusterPerClass {
                 new UpdateConsumerProgress(
                         1, List.of("migrated"), List.of(new QueueChange(queue, new ProgressChange.Acked(3, 1)))));
 
+        runOk("group skip migrated switched --older-than 1h").assertOutContains("receives 0 messages");
         runOk("group seek migrated switched --to-earliest").assertOutContains("1 message");
 
         var progress = state.consumerGroups().copyProgress(queue).orElseThrow();
