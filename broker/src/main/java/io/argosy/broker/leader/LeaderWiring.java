@@ -266,7 +266,11 @@ public final class LeaderWiring {
                 dependencies.nanoClock);
         purger = new DeletedResourcePurger(state, proposer, this::mayDelete, clock);
         deletionMonitor = new UnreadDeletionMonitor(
-                state.consumerGroups(), state.topics(), traces, state.queues()::trimCount, dependencies.nanoClock);
+                state.consumerGroups(),
+                state.topics(),
+                traces,
+                UnreadDeletionMonitor.deletionsAndRestoresOf(state),
+                dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
         spaceMonitor = new SpaceMonitor(node, state, backlogs, dependencies.retention, clock);
         var retentionDependencies = new LogRetention.Dependencies(

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
@@ -79,6 +80,18 @@ public final class UnreadDeletionMonitor {
         this.nanoClock = nanoClock;
         this.deletionCountsLoaded = deletionCount.getAsLong() == 0;
         this.nextScanNanos = nanoClock.getAsLong();
+    }
+
+    /** Returns a {@code deletionCount} that also changes when a topic or a consumer group is restored with its losses. */
+    public static LongSupplier deletionsAndRestoresOf(ReplicatedState state) {
+        return () -> {
+            long trims = state.queues().trimCount();
+            return trims == 0
+                    ? 0
+                    : trims
+                            + state.topics().settingsChangeCount()
+                            + state.consumerGroups().settingsChangeCount();
+        };
     }
 
     /**

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
@@ -33,7 +36,11 @@ class UnreadDeletionMonitorTest {
 
     private UnreadDeletionMonitor monitor(LongSupplier nanoClock) {
         return new UnreadDeletionMonitor(
-                leader.groupTable, leader.topics, TraceSettings.DEFAULT, leader.queues::trimCount, nanoClock);
+                leader.groupTable,
+                leader.topics,
+                TraceSettings.DEFAULT,
+                UnreadDeletionMonitor.deletionsAndRestoresOf(leader.state),
+                nanoClock);
     }
 
     @BeforeEach
@@ -60,6 +67,21 @@ class UnreadDeletionMonitorTest {
                             .build());
         }
         TrimFixture.deleteUpTo(leader, lastIndex);
+    }
+
+    @Test
+    void lossOfARestoredTopicIsReportedWithoutAFurtherDeletion() {
+        publishAndDelete(INVOICES_TOPIC_ID, 3);
+        long now = leader.nowMillis.get();
+        leader.commit(new DeleteTopic(now, "invoices", now + 1000));
+        monitor.scan(true);
+        assertThat(monitor.topicLosses()).isEmpty();
+
+        leader.commit(RestoreOrPurgeDeleted.ofTopic(
+                now, INVOICES_TOPIC_ID, UndoWindow.Action.BACK, now + 1000, now, "invoices"));
+        monitor.scan(true);
+
+        assertThat(monitor.topicLosses()).extracting(TopicLoss::messages).containsExactly(3L);
     }
 
     @Test
