@@ -92,6 +92,28 @@ final class PeerTopicUsesTest {
     }
 
     @Test
+    void replicaThatLeadsAgainIgnoresTheReportOfItsEarlierTerm() throws Exception {
+        try (var cluster = LocalCluster.start(directory, 3)) {
+            cluster.transferLeadership(1);
+            Broker peer = startPeer(cluster, LocalCluster.freeAddresses());
+            Broker host = storeReadMessage(cluster);
+            awaitCopy(peer, host);
+            cluster.transferLeadership(2);
+            Broker interim = cluster.broker(2);
+            awaitCopy(peer, interim);
+            read(peer, "slow", LEDGER, 0);
+            awaitCopy(peer, interim);
+            awaitCopy(peer, interim);
+            await().atMost(TIMEOUT).until(interim.leader().consumeService().metadataReplicator()::isIdle);
+            peer.close();
+
+            cluster.transferLeadership(1);
+
+            assertThat(backlog(host, LEDGER).undeletableBytes()).isPositive();
+        }
+    }
+
+    @Test
     void readersOfADrainingPeerAreStoredWithoutAnOffset() throws Exception {
         try (var cluster = LocalCluster.start(directory, 1)) {
             ReplicaAddresses addresses = LocalCluster.freeAddresses();

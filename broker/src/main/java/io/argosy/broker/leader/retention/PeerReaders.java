@@ -32,7 +32,7 @@ public interface PeerReaders {
         }
     }
 
-    /** @param names those that need the messages, sorted. Some can be missing while a peer has not reported to this process */
+    /** @param names those that need the messages, sorted. Some can be missing while a peer has not reported in this term */
     record Readers(Need need, List<String> names) {
         public static final Readers NONE = new Readers(Need.NOTHING, List.of());
     }

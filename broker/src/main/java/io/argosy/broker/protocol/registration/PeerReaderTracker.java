@@ -28,11 +28,11 @@ final class PeerReaderTracker implements PeerReaders {
 
     private final LeaderWiring leader;
     private final ConsumerMetadataReplicator records;
-    private final Map<String, Map<String, ListTopicUsesResponse.Topic>> reports;
+    private final PeerReports reports;
     private volatile Set<Subscription> unstartedAtLastCopy = Set.of();
 
-    /** @param reports by the name of the broker group, and then by that of the topic. The caller updates them */
-    PeerReaderTracker(LeaderWiring leader, Map<String, Map<String, ListTopicUsesResponse.Topic>> reports) {
+    /** @param reports updated by the caller */
+    PeerReaderTracker(LeaderWiring leader, PeerReports reports) {
         this.leader = leader;
         this.records = leader.consumeService().metadataReplicator();
         this.reports = reports;
@@ -73,8 +73,12 @@ final class PeerReaderTracker implements PeerReaders {
         for (Peer peer : peers) {
             boolean isDraining =
                     peer.report().filter(report -> report.group().draining()).isPresent();
-            for (ListTopicUsesResponse.Topic uses :
-                    reports.getOrDefault(peer.listing().name(), Map.of()).values()) {
+            Map<String, ListTopicUsesResponse.Topic> usesByTopic =
+                    reports.get(peer.listing().name());
+            if (usesByTopic == null) {
+                continue;
+            }
+            for (ListTopicUsesResponse.Topic uses : usesByTopic.values()) {
                 Optional<TopicView> topic = leader.state().topics().topic(uses.getName());
                 if (topic.isEmpty()) {
                     continue;

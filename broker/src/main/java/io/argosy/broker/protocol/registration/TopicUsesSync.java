@@ -13,23 +13,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Learns from the other broker groups which consumer groups read each topic there, and which topics have undeletable messages (ADR 116).
- * It keeps each peer's last report in memory. Thread-safe.
+ * It keeps each peer's last report in memory until the Raft term ends. Thread-safe.
  */
 public final class TopicUsesSync {
 
     private final LeaderWiring leader;
     private final PeerReaderTracker readers;
     private final BrokerGroupConnections connections;
-
-    /** By the name of the broker group, and then by that of the topic. */
-    private final Map<String, Map<String, ListTopicUsesResponse.Topic>> reports = new ConcurrentHashMap<>();
+    private final PeerReports reports;
 
     public TopicUsesSync(LeaderWiring leader, BrokerGroupConnections connections) {
         this.leader = leader;
+        this.reports = new PeerReports(() -> leader.leadership().view().term());
         this.readers = new PeerReaderTracker(leader, reports);
         this.connections = connections;
     }
@@ -52,7 +50,7 @@ public final class TopicUsesSync {
 
     /** Implements {@link PeerSettingsCopier.Source}. */
     public CompletableFuture<Boolean> copyFromAll(List<Peer> peers) {
-        reports.keySet().retainAll(leader.state().directory().peerNames());
+        reports.retainPeers(leader.state().directory().peerNames());
         return CompletableFuture.allOf(peers.stream().map(this::copyFrom).toArray(CompletableFuture<?>[]::new))
                 .thenRunAsync(
                         () -> readers.onReported(peers),
@@ -62,9 +60,10 @@ public final class TopicUsesSync {
 
     private CompletableFuture<Void> copyFrom(Peer peer) {
         String name = peer.listing().name();
+        long term = leader.leadership().view().term();
         Map<String, ListTopicUsesResponse.Topic> report = new HashMap<>();
         return readPages(peer, "", report)
-                .thenRun(() -> reports.put(name, report))
+                .thenRun(() -> reports.put(name, term, report))
                 .exceptionallyCompose(failure -> {
                     if (Status.fromThrowable(failure).getCode() != Status.Code.UNIMPLEMENTED) {
                         return CompletableFuture.failedFuture(failure);
