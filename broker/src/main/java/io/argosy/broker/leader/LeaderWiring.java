@@ -81,7 +81,6 @@ import io.argosy.broker.leader.upgrade.InitialLevelCheck;
 import io.argosy.broker.leader.upgrade.PreUpgradeDataCheck;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
@@ -249,10 +248,8 @@ public final class LeaderWiring {
                 () -> mayDelete() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
-                    if (!RetryCounts.wouldBeDeletedWith(state, group)) {
-                        consumerGroups.onGroupDeleted(group);
-                        service.admin().deleteGroup(group, deletion -> {});
-                    }
+                    consumerGroups.onGroupDeleted(group);
+                    service.admin().deleteGroup(group, deletion -> {});
                 },
                 clock,
                 dependencies.nanoClock);

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
@@ -54,6 +55,7 @@ public final class ConsumerGroupExpiry {
     private record LastActivity(long stateChangeCount, long atNanos) {}
 
     private final Duration expiry;
+    private final ReplicatedState state;
     private final ConsumerGroupTable groups;
     private final TopicTable topics;
     private final BooleanSupplier expiryEnabled;
@@ -90,6 +92,7 @@ public final class ConsumerGroupExpiry {
             InstantSource clock,
             LongSupplier nanoClock) {
         this.expiry = expiry;
+        this.state = state;
         this.groups = state.consumerGroups();
         this.topics = state.topics();
         this.expiryEnabled = expiryEnabled;
@@ -193,7 +196,7 @@ public final class ConsumerGroupExpiry {
         return groups.group(group).map(GroupView::queues).orElse(List.of());
     }
 
-    /** Returns whether the consumer group has settings, a position that matters, or losses that operators must see. */
+    /** Returns whether the consumer group has settings, a position that matters, unprocessed retries, or losses that operators must see. */
     private boolean mustBeKept(String group) {
         // The lag and the losses in a deleted topic are hidden until it is restored.
         boolean readsRefuseOrDeletedTopic = groups.topicIdsOf(group).stream()
@@ -203,7 +206,8 @@ public final class ConsumerGroupExpiry {
                 || groups.settings(group).differsFromDefaults(clock.millis())
                 || !groups.stagedQueues(group).isEmpty()
                 || groups.hasReadRetainedMessages(group)
-                || queuesOf(group).stream().anyMatch(queue -> queue.lag() > 0 || queue.deletedUnreadCount() > 0);
+                || queuesOf(group).stream().anyMatch(queue -> queue.lag() > 0 || queue.deletedUnreadCount() > 0)
+                || RetryCounts.wouldBeDeletedWith(state, group);
     }
 
     private void expire(String group, long changes) {
