@@ -42,7 +42,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -69,9 +68,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** How long push consumers get to acknowledge after a topic is restored. Must be equal on all replicas. */
     private static final long ACK_GRACE_AFTER_RESTORE_MILLIS = 30_000;
 
-    private final Map<String, Group> groups = new TreeMap<>();
+    private final Map<String, AppliedGroup> groups = new TreeMap<>();
     /** By ID. Their progress is frozen, except that it is removed for a topic that is deleted permanently. */
-    private final Map<Integer, Group> softDeletedGroups = new TreeMap<>();
+    private final Map<Integer, AppliedGroup> softDeletedGroups = new TreeMap<>();
 
     private final GenerationStore generations = new GenerationStore();
     private final StateStore store;
@@ -79,13 +78,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final IntPredicate topicVisible;
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
+    private final ConsumerGroupLosses losses;
     private final Predicate<Feature> featureEnabled;
     private Consumer<GroupQueueKey> unstager = queue -> {};
     private volatile Function<String, List<GroupQueueKey>> stagedQueues = group -> List.of();
     private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
     private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
     private volatile BiPredicate<String, Integer> readByOffset = (group, topicId) -> false;
-    private volatile BiConsumer<String, Integer> skipListener = (group, topicId) -> {};
     private @Nullable RetryTopics retryTopics;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
@@ -102,8 +101,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
     private final Set<AppliedQueue> dirtyQueues = new LinkedHashSet<>();
     private final List<AppliedQueue> queuesWithUnwrittenCommits = new ArrayList<>();
-    private final Set<Group> dirtyGroups = new LinkedHashSet<>();
-    private final Set<Group> groupsWithDirtyFilters = new LinkedHashSet<>();
+    private final Set<AppliedGroup> dirtyGroups = new LinkedHashSet<>();
+    private final Set<AppliedGroup> groupsWithDirtyFilters = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
     /** The rows of purged or moved consumer groups, which the next write deletes. */
     private final List<StoredGroup> groupRowsToDelete = new ArrayList<>();
@@ -137,6 +136,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         this.topicVisible = topicVisible;
         this.offsetRanges = offsetRanges;
         this.deletionCounts = deletionCounts;
+        this.losses = new ConsumerGroupLosses(
+                groups, softDeletedGroups, dirtyQueues, deletionCounts, offsetRanges, featureEnabled);
         load(store);
     }
 
@@ -164,7 +165,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         minValidReceiptNonce = counters.minValidReceiptNonce();
         firstGroupIdWithAckTimeout = ConsumerProgressStore.loadFirstAckTimeoutGroupId(store);
         for (StoredGroup stored : ConsumerProgressStore.loadGroups(store)) {
-            Group group = new Group(stored);
+            AppliedGroup group = new AppliedGroup(stored);
             if (stored.restorableUntilMillis() == 0) {
                 groups.put(stored.name(), group);
             } else {
@@ -351,7 +352,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             }
             create(command.name(), entryTimeMillis);
         }
-        Group group = Objects.requireNonNull(groups.get(command.name()));
+        AppliedGroup group = Objects.requireNonNull(groups.get(command.name()));
         StoredGroup old = group.stored;
         ConsumerGroupSettings requested = command.settings();
         if (command.copiedFromOtherBrokerGroup() && !requested.isNewerThan(old.settings())) {
@@ -401,7 +402,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * request.
      */
     public synchronized boolean existsOnlyThroughSettingsSync(String name) {
-        Group group = groups.get(name);
+        AppliedGroup group = groups.get(name);
         return group != null && group.createdBySettingsSync;
     }
 
@@ -426,7 +427,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized List<Subscriber> subscribers(int topicId) {
         List<Subscriber> readers = new ArrayList<>();
         groups.forEach((name, group) -> {
-            Map<Integer, AppliedQueue> queues = group.queuesByTopicId.getOrDefault(topicId, Map.of());
+            Map<Integer, AppliedQueue> queues = group.queuesOf(topicId);
             if (!queues.isEmpty()) {
                 boolean pulls = queues.values().stream().noneMatch(queue -> queue.progress.hasStartOffset());
                 readers.add(new Subscriber(name, pulls, retainedFilters(name, topicId)));
@@ -468,17 +469,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             return Optional.empty();
         }
         synchronized (this) {
-            Map<Integer, AppliedQueue> queues = queuesOf(name, topicId);
-            for (int queueId : onlyQueueId.isPresent() ? Set.of(onlyQueueId.getAsInt()) : queues.keySet()) {
-                AppliedQueue queue = queues.get(queueId);
-                if (queue != null
-                        && queue.progress.followsLeases()
-                        && deletionCounts.hasUncountedBeforeContiguousStart(queue.key, queue.progress)) {
-                    return Optional.of(new DeleteBefore.StartOffset(
-                            topicId, queueId, offsetRanges.contiguousStart(topicId, queueId)));
-                }
-            }
-            return Optional.empty();
+            return losses.findUnreadBetweenGaps(name, topicId, onlyQueueId);
         }
     }
 
@@ -525,7 +516,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private synchronized void storeFilters(StoreConsumerFilters command) {
-        Group group = groups.get(command.group());
+        AppliedGroup group = groups.get(command.group());
         if (group != null && topicExists.test(command.topicId())) {
             List<RetainedFilter> changed = RetainedFilterMerger.merge(
                     group.filters.getOrDefault(command.topicId(), List.of()), command.filters());
@@ -559,7 +550,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * groups that predate this feature, so that an upgrade causes no redeliveries.
      */
     public synchronized Duration ackTimeout(String name, boolean fifo) {
-        Group group = groups.get(name);
+        AppliedGroup group = groups.get(name);
         boolean predatesFeature = group == null
                 ? !featureEnabled.test(Feature.ACK_TIMEOUT)
                 : firstGroupIdWithAckTimeout == 0 || group.stored.groupId() < firstGroupIdWithAckTimeout;
@@ -577,7 +568,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * @return whether the message was acknowledged
      */
     public synchronized boolean ackLeasedMessage(LeasedMessage settled) {
-        Group group = groups.get(settled.group());
+        AppliedGroup group = groups.get(settled.group());
         Optional<AppliedQueue> queue = findQueueHoldingLease(settled);
         if (group != null && queue.isPresent()) {
             queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));
@@ -595,7 +586,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     public synchronized int ackExpiredMessages(List<LeasedMessage> expired) {
         LeasedMessage first = expired.get(0);
-        Group group = groups.get(first.group());
+        AppliedGroup group = groups.get(first.group());
         AppliedQueue queue = findQueueHoldingLease(first).orElse(null);
         if (group == null || queue == null) {
             return 0;
@@ -668,7 +659,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private Result restoreOrPurgeWithRetryTopic(RestoreOrPurgeDeleted command, long entryTimeMillis) {
         RetryTopics retries = retryTopics;
-        Group group = softDeletedGroups.get(command.id());
+        AppliedGroup group = softDeletedGroups.get(command.id());
         if (retries == null || group == null) {
             return restoreOrPurge(command, entryTimeMillis);
         }
@@ -694,7 +685,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private synchronized void delete(DeleteConsumerGroup command) {
-        Group group = groups.remove(command.name());
+        AppliedGroup group = groups.remove(command.name());
         if (group == null) {
             return;
         }
@@ -720,7 +711,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    private void purge(Group group) {
+    private void purge(AppliedGroup group) {
         softDeletedGroups.remove(group.stored.groupId());
         group.queuesByTopicId.values().forEach(queues -> dirtyQueues.removeAll(queues.values()));
         group.queuesByTopicId.keySet().forEach(topicId -> deletionCounts.remove(group.stored.groupId(), topicId));
@@ -731,15 +722,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** Moves the row of a soft-deleted or restored consumer group. Its progress rows, keyed by ID, stay in place. */
-    private void moveGroupRow(Group group, StoredGroup to) {
+    private void moveGroupRow(AppliedGroup group, StoredGroup to) {
         groupRowsToDelete.add(group.stored);
         group.stored = to;
         dirtyGroups.add(group);
     }
 
     private synchronized Result restoreOrPurge(RestoreOrPurgeDeleted command, long entryTimeMillis) {
-        Group group = softDeletedGroups.get(command.id());
-        Group other = groups.get(command.name());
+        AppliedGroup group = softDeletedGroups.get(command.id());
+        AppliedGroup other = groups.get(command.name());
         if (group == null) {
             return other != null && other.stored.groupId() == command.id() ? Result.DONE : Result.MISSING;
         }
@@ -794,11 +785,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .toList();
     }
 
-    private Stream<Group> stored() {
+    private Stream<AppliedGroup> stored() {
         return Stream.concat(groups.values().stream(), softDeletedGroups.values().stream());
     }
 
-    private Optional<Group> findGroup(String name) {
+    private Optional<AppliedGroup> findGroup(String name) {
         return Optional.ofNullable(groups.get(name));
     }
 
@@ -808,7 +799,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
-        return queuesByTopicOf(name).getOrDefault(topicId, Map.of());
+        return findGroup(name).map(group -> group.queuesOf(topicId)).orElse(Map.of());
     }
 
     private Stream<AppliedQueue> queuesOf(String name) {
@@ -824,7 +815,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private synchronized void deleteTopicProgress(DeleteTopicProgress command) {
-        Group group = groups.get(command.group());
+        AppliedGroup group = groups.get(command.group());
         if (group != null) {
             deleteTopicProgress(group, command.topicId());
             deleteStagedOffsets(command.group(), topicId -> topicId == command.topicId());
@@ -833,7 +824,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    private void deleteTopicProgress(Group group, int topicId) {
+    private void deleteTopicProgress(AppliedGroup group, int topicId) {
         Optional.ofNullable(group.queuesByTopicId.remove(topicId))
                 .ifPresent(queues -> dirtyQueues.removeAll(queues.values()));
         deletionCounts.remove(group.stored.groupId(), topicId);
@@ -857,7 +848,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private void apply(GroupQueueKey ref, ProgressChange change) {
-        Group group = groups.get(ref.group());
+        AppliedGroup group = groups.get(ref.group());
         if (group == null) {
             throw new IllegalStateException("change for a group that its command does not name: " + ref);
         }
@@ -951,49 +942,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Updates the counts and times of losses for a topic's new start offsets. Applier thread only. */
     public synchronized void beforeDeletion(int topicId, Map<Integer, Long> offsetsByQueue, DeleteBefore command) {
-        if (command.cause() == DeleteBefore.Cause.TRUNCATION) {
-            beforeTruncation(topicId, offsetsByQueue);
-            return;
-        }
-        List<QueueDeletion> deletions = QueueDeletion.of(topicId, offsetsByQueue, command);
-        long millis = command.timestampMillis();
-        if (command.topicIdsWithPeerReaders().contains(topicId)) {
-            deletionCounts.countForTopic(topicId, deletions, millis);
-        }
-        if (command.cause() == DeleteBefore.Cause.ACKNOWLEDGED) {
-            storedReaders(topicId).forEach(group -> countBeforeGaps(group, topicId, deletions, millis));
-            return;
-        }
-        if (featureEnabled.test(Feature.SPACE_CUTS)) {
-            // Expiry is the normal end of a message in a topic without consumer groups.
-            if (command.cause() == DeleteBefore.Cause.SPACE) {
-                deletionCounts.recordLossOfTopic(topicId, deletions, millis);
-            }
-            for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-                int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
-                deletionCounts.recordLoss(groupId, topicId, queuesOf(name, topicId), deletions, millis);
-            }
-        }
-        if (!command.gaps().isEmpty()) {
-            deletionCounts.countWithoutGapsOfTopic(topicId, deletions);
-            for (Group group : storedReaders(topicId)) {
-                deletionCounts.countWithoutGaps(group.stored.groupId(), topicId, group.queuesOf(topicId), deletions);
-            }
-        }
-    }
-
-    private void countBeforeGaps(Group group, int topicId, List<QueueDeletion> deletions, long millis) {
-        List<AppliedQueue> changed = deletionCounts.countBeforeGaps(
-                group.stored.groupId(), topicId, group.queuesOf(topicId), deletions, millis);
-        if (!changed.isEmpty()) {
-            dirtyQueues.addAll(changed);
-            skipListener.accept(group.stored.name(), topicId);
-        }
+        losses.beforeDeletion(topicId, offsetsByQueue, command);
     }
 
     /** Sets the listener for a consumer group and topic ID whose progress a deletion has changed. It runs on the applier thread. */
     public void onSkippedByDeletion(BiConsumer<String, Integer> listener) {
-        skipListener = listener;
+        losses.setSkipListener(listener);
     }
 
     /**
@@ -1001,62 +955,22 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * has no consumer group.
      */
     public synchronized long firstOffsetCountedBeforeGaps(int topicId, int queueId) {
-        long first = Long.MAX_VALUE;
-        for (Group group : storedReaders(topicId)) {
-            var queue = new StoredQueue(group.stored.groupId(), topicId, queueId);
-            first = Math.min(first, deletionCounts.firstOffsetCountedBeforeGaps(queue, group.queuesOf(topicId)));
-        }
-        return first;
-    }
-
-    /** Includes the deleted consumer groups, which can be restored. The start offset then does not tell what they have missed. */
-    private List<Group> storedReaders(int topicId) {
-        return stored().filter(group -> group.queuesByTopicId.containsKey(topicId))
-                .toList();
+        return losses.firstOffsetCountedBeforeGaps(topicId, queueId);
     }
 
     /** See {@link io.argosy.broker.state.queue.CutOffsets.LossCounter}. Applier thread only. */
     public synchronized long startOfCountedLoss(int topicId, int queueId, long end, DeleteBefore.Cause cause) {
-        long start = deletionCounts.startOfCountedLossOfTopic(topicId, queueId, end);
-        for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-            int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
-            var queue = new StoredQueue(groupId, topicId, queueId);
-            long counted = deletionCounts.startOfCountedLoss(queue, queuesOf(name, topicId), end);
-            if (cause == DeleteBefore.Cause.ACKNOWLEDGED) {
-                // Delivered messages stay between the gaps, and are not counted.
-                counted =
-                        Math.max(counted, deletionCounts.firstOffsetCountedBeforeGaps(queue, queuesOf(name, topicId)));
-            }
-            start = Math.min(start, counted);
-        }
-        return start;
+        return losses.startOfCountedLoss(topicId, queueId, end, cause);
     }
 
     /** Returns when a consumer group last lost unread messages of the topic, or 0. An empty name stands for no consumer group. */
     public synchronized long lastLossMillis(String name, int topicId) {
-        return deletionCounts.lastLossMillis(
-                findGroup(name).map(group -> group.stored.groupId()).orElse(DeletionCounts.NO_GROUP), topicId);
+        return losses.lastLossMillis(name, topicId);
     }
 
     /** Returns when the topic last lost unread messages, or 0. */
     public synchronized long lastLossMillis(int topicId) {
-        return deletionCounts.consumerGroupsOf(topicId).stream()
-                .mapToLong(name -> lastLossMillis(name, topicId))
-                .reduce(lastLossMillis("", topicId), Math::max);
-    }
-
-    /** Keeps the messages below a topic's new start offsets out of the deletion counts. */
-    private void beforeTruncation(int topicId, Map<Integer, Long> offsetsByQueue) {
-        deletionCounts.skipTruncatedOfTopic(topicId, offsetsByQueue);
-        stored().forEach(group -> {
-            Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
-            if (queues != null) {
-                offsetsByQueue.forEach((queueId, offset) -> deletionCounts.skipTruncated(
-                        new StoredQueue(group.stored.groupId(), topicId, queueId),
-                        Optional.ofNullable(queues.get(queueId)).map(queue -> queue.progress),
-                        offset));
-            }
-        });
+        return losses.lastLossMillis(topicId);
     }
 
     /** Removes all progress in a permanently deleted topic, whose ID is never reused. Applier thread only. */
@@ -1239,7 +1153,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private synchronized Optional<GroupView> view(
             String name, Map<GroupQueueKey, Range> readable, Set<GroupQueueKey> withoutOffset) {
-        Group group = groups.get(name);
+        AppliedGroup group = groups.get(name);
         if (group == null) {
             return Optional.empty();
         }
@@ -1378,38 +1292,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private synchronized List<FirstUnreadOffset> firstUnreadOffsetsInQueue(int topicId, int queueId) {
-        List<FirstUnreadOffset> unread = new ArrayList<>();
-        for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-            AppliedQueue queue = queuesOf(name, topicId).get(queueId);
-            if (queue != null) {
-                unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset()));
-            }
-        }
-        return unread;
+        return losses.firstUnreadOffsetsInQueue(topicId, queueId);
     }
 
     private synchronized OffsetSet acknowledgedByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
-        var read = new OffsetSet();
-        findQueue(slowest).ifPresent(queue -> read.addAll(queue.progress.readOutOfOrder()));
-        for (String name : deletionCounts.consumerGroupsOf(slowest.topicId())) {
-            if (read.size() > 0 && !name.equals(slowest.group())) {
-                QueueProgress progress = findQueue(new GroupQueueKey(name, slowest.topicId(), slowest.queueId()))
-                        .map(queue -> queue.progress)
-                        .orElseGet(QueueProgress::new);
-                long end = isIgnored.test(name) ? progress.readEndOffset() : Long.MAX_VALUE;
-                read.retainWithin(progress.firstUnreadOffset(), end, progress.readOutOfOrder());
-            }
-        }
-        for (Group deleted : softDeletedGroups.values()) {
-            AppliedQueue queue = deleted.queuesByTopicId
-                    .getOrDefault(slowest.topicId(), Map.of())
-                    .get(slowest.queueId());
-            if (read.size() > 0 && queue != null) {
-                QueueProgress progress = queue.progress;
-                read.retainWithin(progress.firstUnreadOffset(), progress.readEndOffset(), progress.readOutOfOrder());
-            }
-        }
-        return read;
+        return losses.acknowledgedByAllOutOfOrder(slowest, isIgnored);
     }
 
     /** Returns a consumer group's first unread offset in each queue in which it has progress, by topic ID. */
@@ -1425,48 +1312,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private void create(String name, long createdMillis) {
-        Group group = new Group(
+        AppliedGroup group = new AppliedGroup(
                 new StoredGroup(name, ++lastGroupId, createdMillis, minValidReceiptNonce, ConsumerGroupSettings.NONE));
         groups.put(name, group);
         dirtyGroups.add(group);
         if (firstGroupIdWithAckTimeout == 0 && featureEnabled.test(Feature.ACK_TIMEOUT)) {
             firstGroupIdWithAckTimeout = lastGroupId;
             firstAckTimeoutGroupIdDirty = true;
-        }
-    }
-
-    private static final class Group {
-
-        StoredGroup stored;
-        /** The number of changes to this consumer group's progress since this process started. */
-        long progressChangeCount;
-        /** Whether this consumer group was created only by copying its settings from other brokers. Not persisted. */
-        boolean createdBySettingsSync;
-
-        final Map<Integer, Map<Integer, AppliedQueue>> queuesByTopicId = new TreeMap<>();
-
-        /** The consumer group's message filters, which stay in effect while its consumers are offline, by topic id. */
-        final Map<Integer, List<RetainedFilter>> filters = new TreeMap<>();
-        /** The topics whose changed filters are not yet written to the store. */
-        final Set<Integer> topicIdsWithDirtyFilters = new TreeSet<>();
-
-        Group(StoredGroup stored) {
-            this.stored = stored;
-        }
-
-        Map<Integer, AppliedQueue> queuesOf(int topicId) {
-            return queuesByTopicId.getOrDefault(topicId, Map.of());
-        }
-
-        void persistFilters(StateStore.Batch batch) {
-            for (int topicId : topicIdsWithDirtyFilters) {
-                List<RetainedFilter> kept = filters.getOrDefault(topicId, List.of());
-                ConsumerProgressStore.putFilters(batch, stored.groupId(), topicId, kept);
-                if (kept.isEmpty()) {
-                    filters.remove(topicId);
-                }
-            }
-            topicIdsWithDirtyFilters.clear();
         }
     }
 }
