@@ -173,7 +173,7 @@ final class PeerTopicUsesTest {
             Broker host = storeReadMessage(cluster);
             read(peer, "billing", LEDGER, 0);
             awaitCopy(peer, host);
-            assertThat(backlog(host, LEDGER).mostLaggingGroup()).contains("billing");
+            assertThat(backlog(host, LEDGER).mostLaggingGroup().name()).contains("billing");
 
             remove(peer, "billing", deletesGroup);
             awaitCopy(peer, host);

@@ -2,7 +2,6 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.group.OffsetSet;
 import io.argosy.broker.state.history.HistoryExtent;
-import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -56,7 +55,13 @@ final class BacklogMeter {
             SlowestOffsets slowest,
             Optional<IntFunction<OffsetSet>> acknowledged,
             Function<Map<Integer, Long>, Optional<String>> mostLaggingGroup,
-            long knownFinishedFileBytes) {}
+            long knownFinishedFileBytes) {
+
+        private MostLaggingGroup mostLaggingGroupOr(String slowestName, Map<Integer, Long> firstUnreadOffsets) {
+            return new MostLaggingGroup(
+                    () -> mostLaggingGroup.apply(firstUnreadOffsets).or(() -> Optional.of(slowestName)));
+        }
+    }
 
     /**
      * Measures the topic. May block on the disk.
@@ -152,8 +157,9 @@ final class BacklogMeter {
                 !sizesKnown,
                 offsets,
                 slowestGroup,
-                slowestGroup.map(
-                        slowestName -> progress.mostLaggingGroup.apply(offsets).orElse(slowestName)),
+                slowestGroup
+                        .map(name -> progress.mostLaggingGroupOr(name, offsets))
+                        .orElse(MostLaggingGroup.NONE),
                 oldestUnreadLogIndex,
                 oldestUnreadMillis,
                 Optional.ofNullable(oldest),
@@ -175,10 +181,7 @@ final class BacklogMeter {
     private long fileBytesFrom(Map<Integer, Long> offsets) {
         long bytes = 0;
         for (Map.Entry<Integer, Long> queue : offsets.entrySet()) {
-            for (HistoryTable.Located located :
-                    queues.history().extentsFrom(topicId, queue.getKey(), queue.getValue())) {
-                bytes += located.extent().fileBytesFrom(queue.getValue());
-            }
+            bytes += queues.history().fileBytesFrom(topicId, queue.getKey(), queue.getValue());
         }
         return bytes;
     }

@@ -28,7 +28,10 @@ public interface PeerReaders {
         }
 
         public static Need ofCode(long code) {
-            return code >= MESSAGES.code ? MESSAGES : code == LOSS_COUNT.code ? LOSS_COUNT : NOTHING;
+            if (code >= MESSAGES.code) {
+                return MESSAGES;
+            }
+            return code == LOSS_COUNT.code ? LOSS_COUNT : NOTHING;
         }
     }
 

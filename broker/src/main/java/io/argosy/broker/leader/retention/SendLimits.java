@@ -176,7 +176,7 @@ public final class SendLimits {
         Optional<TopicBacklog> holder = isFilledByCopies ? copies.largestHolderOf(topic) : Optional.empty();
         return new WriteBlockedTopic(
                 topic,
-                holder.orElse(backlog).mostLaggingGroup(),
+                holder.orElse(backlog).mostLaggingGroup().name(),
                 Math.max(WriteBlockedTopic.SHARE_BYTES_MIN, limit.limitBytes),
                 limit.cause,
                 holder.map(found -> found.topic().name()),

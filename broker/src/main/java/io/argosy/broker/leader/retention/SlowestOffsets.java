@@ -66,6 +66,10 @@ final class SlowestOffsets {
         peerReader = name;
     }
 
+    Optional<String> peerReader() {
+        return peerReader;
+    }
+
     long offset(int queueId) {
         if (redriveGroupWithoutOffsets.isPresent() || hasPeerReader) {
             return 0;

@@ -29,8 +29,7 @@ import java.util.Optional;
  *     message are present
  * @param slowestGroup the consumer group that has not read the oldest unread message; empty if nothing is unread, or if the topic
  *     has no consumer group
- * @param mostLaggingGroup the consumer group with the most unread messages, whose progress frees the most space; empty like {@code
- *     slowestGroup}
+ * @param mostLaggingGroup its name is empty if {@code slowestGroup} is
  * @param oldestUnreadLogIndex the log index of the oldest unread message; {@link #NOTHING_UNREAD} if there is none
  * @param oldestUnreadMillis the store time of that message; 0 if there is none
  * @param oldestMessage the oldest retained message
@@ -49,7 +48,7 @@ public record TopicBacklog(
         boolean sizesAreLowerBounds,
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
-        Optional<String> mostLaggingGroup,
+        MostLaggingGroup mostLaggingGroup,
         long oldestUnreadLogIndex,
         long oldestUnreadMillis,
         Optional<MessagePosition> oldestMessage,

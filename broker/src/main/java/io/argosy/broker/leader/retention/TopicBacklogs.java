@@ -206,12 +206,12 @@ public final class TopicBacklogs {
     }
 
     /** Empty for a dead-letter queue, which waits for its redrive even before that has a consumer group. */
-    private Optional<String> mostLaggingGroup(TopicView topic, Map<Integer, Long> firstUnreadOffsets) {
+    private Optional<String> mostLaggingGroup(
+            TopicView topic, SlowestOffsets slowest, Map<Integer, Long> firstUnreadOffsets) {
         if (topic.redriveConsumerGroup().isPresent()) {
             return Optional.empty();
         }
-        return peerReaders.of(topic).names().stream()
-                .findFirst()
+        return slowest.peerReader()
                 .or(() -> groups.mostLaggingGroup(topic.topicId(), firstUnreadOffsets, ignoredGroupsOf(topic)));
     }
 
@@ -312,7 +312,7 @@ public final class TopicBacklogs {
         var progress = new BacklogMeter.Progress(
                 slowest,
                 acknowledged,
-                firstUnread -> mostLaggingGroup(topic, firstUnread),
+                firstUnread -> mostLaggingGroup(topic, slowest, firstUnread),
                 meterOf(topic, true).finishedFileBytes());
         TopicBacklog backlog = measure(meterOf(topic, opensFiles), topic, progress);
         if (features.isOn(Feature.HISTORY_FILES) && OriginProtection.appliesTo(topic)) {

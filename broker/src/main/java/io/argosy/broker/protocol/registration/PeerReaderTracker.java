@@ -70,6 +70,7 @@ final class PeerReaderTracker implements PeerReaders {
     /** Call it after the peers have reported, from one thread at a time. */
     void onReported(List<Peer> peers) {
         Set<Subscription> unstartedNow = new HashSet<>();
+        Set<Integer> recordedTopicIds = new HashSet<>();
         for (Peer peer : peers) {
             boolean isDraining =
                     peer.report().filter(report -> report.group().draining()).isPresent();
@@ -83,7 +84,10 @@ final class PeerReaderTracker implements PeerReaders {
                 if (topic.isEmpty()) {
                     continue;
                 }
-                records.put(OWNER, keyOf(topic.get()), of(topic.get()).need().code());
+                if (recordedTopicIds.add(topic.get().topicId())) {
+                    records.put(
+                            OWNER, keyOf(topic.get()), of(topic.get()).need().code());
+                }
                 for (String group : unstarted(uses.getReadersList(), topic.get())) {
                     var subscription = new Subscription(group, topic.get().topicId());
                     unstartedNow.add(subscription);

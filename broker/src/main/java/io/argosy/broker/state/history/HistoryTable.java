@@ -119,6 +119,13 @@ public final class HistoryTable implements CommandApplier {
         return found;
     }
 
+    /** Returns the space that the queue's messages from the offset on take in history files. */
+    public long fileBytesFrom(int topicId, int queueId, long offset) {
+        return extentsFrom(topicId, queueId, offset).stream()
+                .mapToLong(located -> located.extent().fileBytesFrom(offset))
+                .sum();
+    }
+
     /** Returns the queue's last live extent. */
     public Optional<HistoryExtent> lastExtent(int topicId, int queueId) {
         return findFirst(topicId, queueId, 0, store::scanBackwards).map(Located::extent);

@@ -95,7 +95,7 @@ abstract class SpaceFixture {
                     false,
                     any ? Map.of(0, 0L) : Map.of(),
                     Optional.of("slow").filter(group -> any),
-                    Optional.of("slow").filter(group -> any),
+                    new MostLaggingGroup(() -> Optional.of("slow").filter(group -> any)),
                     any ? 1 : TopicBacklog.NOTHING_UNREAD,
                     0,
                     Optional.empty(),
