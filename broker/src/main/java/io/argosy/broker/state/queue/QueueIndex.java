@@ -292,14 +292,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * does.
      */
     public void visitGaps(int topicId, int queueId, long fromOffset, long toOffset, Predicate<OffsetInterval> visitor) {
-        var aborts = new AbortLookup(this, topicId, queueId);
-        visitRanges(topicId, queueId, fromOffset, toOffset, range -> {
-            if (!range.isGap() && !aborts.isAborted(range)) {
-                return true;
-            }
-            return visitor.test(new OffsetInterval(
-                    Math.max(fromOffset, range.baseOffset()), Math.min(toOffset, range.endOffset())));
-        });
+        locator.visitGaps(topicId, queueId, fromOffset, toOffset, visitor);
     }
 
     void visitRemainingRanges(int topicId, int queueId, ContiguousRanges ranges) {

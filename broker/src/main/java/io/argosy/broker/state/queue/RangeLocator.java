@@ -87,14 +87,42 @@ record RangeLocator(QueueIndex index, TopicTable topics, Supplier<QueueIndexRead
         List<OffsetInterval> gaps = new ArrayList<>();
         long from = Math.max(offset, index.minOffset(topicId, queueId));
         int[] rangesLeft = {GAP_SEARCH_RANGES_MAX};
-        var aborts = new AbortLookup(index, topicId, queueId);
-        index.visitRanges(topicId, queueId, from, index.stableOffset(topicId, queueId), range -> {
-            if (range.isGap() || aborts.isAborted(range)) {
-                gaps.add(new OffsetInterval(Math.max(from, range.baseOffset()), range.endOffset()));
-            }
-            return --rangesLeft[0] > 0 && range.endOffset() - from < GAP_SEARCH_OFFSETS_MAX;
-        });
+        searchGaps(
+                topicId,
+                queueId,
+                from,
+                index.stableOffset(topicId, queueId),
+                gaps::add,
+                range -> --rangesLeft[0] > 0 && range.endOffset() - from < GAP_SEARCH_OFFSETS_MAX);
         return gaps;
+    }
+
+    void visitGaps(int topicId, int queueId, long from, long to, Predicate<OffsetInterval> visitor) {
+        searchGaps(
+                topicId,
+                queueId,
+                from,
+                to,
+                gap -> visitor.test(new OffsetInterval(gap.from(), Math.min(to, gap.to()))),
+                range -> true);
+    }
+
+    /** Visits gaps and aborted ranges until either predicate returns false. The last gap can end after {@code to}. */
+    private void searchGaps(
+            int topicId,
+            int queueId,
+            long from,
+            long to,
+            Predicate<OffsetInterval> visitor,
+            Predicate<ConsecutiveMessageRange> continuesAfter) {
+        var aborts = new AbortLookup(index, topicId, queueId);
+        index.visitRanges(topicId, queueId, from, to, range -> {
+            if ((range.isGap() || aborts.isAborted(range))
+                    && !visitor.test(new OffsetInterval(Math.max(from, range.baseOffset()), range.endOffset()))) {
+                return false;
+            }
+            return continuesAfter.test(range);
+        });
     }
 
     OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
