@@ -163,9 +163,7 @@ public final class TopicBrowser implements AutoCloseable {
         try {
             return Math.min(from, client.request(asked -> consumer.oldestStoredOffset(queue)));
         } catch (ArgosyException.Refused e) {
-            if (e.code() != Code.BAD_REQUEST_VALUE) {
-                throw e;
-            }
+            rethrowUnlessBrokerIsTooOld(e);
             return from; // An older broker stores no message before the beginning.
         }
     }
@@ -186,10 +184,15 @@ public final class TopicBrowser implements AutoCloseable {
             });
             return true;
         } catch (ArgosyException.Refused e) {
-            if (e.code() != Code.BAD_REQUEST_VALUE) {
-                throw e;
-            }
+            rethrowUnlessBrokerIsTooOld(e);
             return false;
+        }
+    }
+
+    /** An older broker rejects a kind of offset that it does not know as a bad request. */
+    private static void rethrowUnlessBrokerIsTooOld(ArgosyException.Refused error) {
+        if (error.code() != Code.BAD_REQUEST_VALUE) {
+            throw error;
         }
     }
 
