@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Builds the route of a retry topic. Consumers read it in all broker groups, but send to only one. An orderly consumer sends its dead
- * letters through this route, and only one dead-letter queue can keep their order (ADR 97).
+ * Builds the route of a retry topic. Consumers read it in all broker groups, but send to only one. An orderly consumer sends its
+ * dead-letter messages through this route, and only one dead-letter queue can keep their order (ADR 97).
  */
 final class RetryTopicRouting {
 
