@@ -9,6 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads uncached parts of a file with direct I/O. Otherwise the kernel would read ahead by megabytes for a sequential
@@ -20,6 +22,8 @@ import java.util.Optional;
  * further reads of it go through the page cache and populate it.
  */
 final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
+
+    private static final Logger log = LoggerFactory.getLogger(DirectIoFileReader.class);
 
     static final long REGION_BYTES = 16 << 20;
 
@@ -127,7 +131,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * Returns whether this read should use direct I/O instead of the page cache. The choice is made per 16 MiB region
      * of the file, based on how much all readers together have read from it. This read is added to that count.
      */
-    synchronized boolean shouldBypassCache(long position, int bytes) throws IOException {
+    synchronized boolean shouldBypassCache(long position, int bytes) {
         if (directChannel.isEmpty()) {
             return false;
         }
@@ -142,22 +146,33 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     }
 
     /** Returns the opposite of {@link #shouldBypassCache}, but counts the read only if it uses the page cache. */
-    synchronized boolean admitsCachedRead(long position, int bytes) throws IOException {
+    synchronized boolean admitsCachedRead(long position, int bytes) {
         if (directChannel.isPresent() && budgetOf(position / REGION_BYTES) > 0) {
             return false;
         }
         return !shouldBypassCache(position, bytes);
     }
 
-    private long budgetOf(long part) throws IOException {
+    private long budgetOf(long part) {
         long budget = bytesUntilCacheCheckByRegion.getOrDefault(part, 0L);
         if (budget == 0) {
-            // Decide whether this 16 MiB region is cached by testing its last byte. Its first bytes may be cached only
-            // because of readahead from the previous region.
-            budget = pageCache.isCached((part + 1) * REGION_BYTES - 1) ? -REGION_BYTES : DIRECT_BYTES_PER_REGION_MAX;
+            budget = prefersPageCache(part) ? -REGION_BYTES : DIRECT_BYTES_PER_REGION_MAX;
             bytesUntilCacheCheckByRegion.put(part, budget);
         }
         return budget;
+    }
+
+    /**
+     * Tests whether the region's last byte is cached. Its first bytes may be cached only because of readahead from the
+     * previous region. A bad sector at the tested byte must not fail the reads of other entries.
+     */
+    private boolean prefersPageCache(long part) {
+        try {
+            return pageCache.isCached((part + 1) * REGION_BYTES - 1);
+        } catch (IOException e) {
+            log.debug("cannot test whether a part of a file is cached; it is read through the page cache", e);
+            return true;
+        }
     }
 
     @Override

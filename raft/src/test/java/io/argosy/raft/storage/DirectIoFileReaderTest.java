@@ -93,6 +93,18 @@ class DirectIoFileReaderTest {
     }
 
     @Test
+    void unreadableProbedPageDoesNotFailTheReadsOfItsRegion(@TempDir Path directory) throws IOException {
+        Path file = Files.write(directory.resolve("damaged"), content);
+        try (var damaged = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> {
+            throw new IOException("Input/output error");
+        })) {
+            assertThat(damaged.admitsCachedRead(0, 0)).isTrue();
+            assertThat(damaged.shouldBypassCache(DirectIoFileReader.REGION_BYTES, CHUNK_BYTES))
+                    .isFalse();
+        }
+    }
+
+    @Test
     void secondReaderLoadsDataIntoThePageCache() throws IOException {
         long part = 7 * DirectIoFileReader.REGION_BYTES;
         for (long at = 0; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {
