@@ -161,7 +161,13 @@ final class PullService implements PullByOffsetApi {
         }
 
         void read() {
-            shared.dependencies().workers().execute(this::load);
+            shared.dependencies().workers().execute(() -> {
+                try {
+                    load();
+                } catch (RuntimeException failure) {
+                    onFailure(failure);
+                }
+            });
         }
 
         /** Learns from the requested offset how far a follower has served the consumer. */

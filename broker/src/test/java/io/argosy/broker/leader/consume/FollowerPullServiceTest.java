@@ -180,6 +180,18 @@ class FollowerPullServiceTest {
         assertThat(pull(2)).hasToString("leader [2, 3]");
     }
 
+    /** A direct pull has no call deadline that would end it. */
+    @Test
+    void pullIsRejectedIfTheLeaderCannotStartItsRead() {
+        publish(2, "");
+        leader.beforeRead = () -> {
+            throw new IllegalStateException("the index cannot be read");
+        };
+
+        assertThat(pull(0)).hasToString("leader INTERNAL_ERROR");
+        assertThat(leader.responseBudget.usedBytes()).isZero();
+    }
+
     @Test
     void leaderReportsMessagesThatWereDeletedDuringTheRead() {
         publish(10, "");
