@@ -181,8 +181,8 @@ final class SendCombiner {
                 RemotingClientSessions.producerSessionKey(first.producerGroup),
                 Duration.ofNanos(call.earliestDeadlineNanos - nanoClock.getAsLong()),
                 error -> requests.forEach(request -> RemotingApiCall.reject(request, error)));
-        first.request.runOrFail(
-                () -> apiCall.invoke(BrokerApi::send, content, result -> distribute(result.messages(), listeners)));
+        first.request.runOrFail(() ->
+                apiCall.invoke(BrokerApi::send, content, result -> distribute(result.messages(), requests, listeners)));
     }
 
     private static SendRequest combine(List<Send> sends) {
@@ -194,13 +194,18 @@ final class SendCombiner {
         return new SendRequest(messages, first.senderId(), first.queueSelection(), first.producerName(), true);
     }
 
-    private static void distribute(List<MessageResult> results, List<Consumer<List<MessageResult>>> listeners) {
+    private static void distribute(
+            List<MessageResult> results,
+            List<RemotingRequest> requests,
+            List<Consumer<List<MessageResult>>> listeners) {
         if (listeners.size() == 1) {
             listeners.get(0).accept(results);
             return;
         }
+        requests.get(0).shareCallsWith(List.of()); // The call has succeeded, so each send now fails alone.
         for (int i = 0; i < listeners.size(); i++) {
-            listeners.get(i).accept(List.of(results.get(i)));
+            int index = i;
+            requests.get(index).runOrFail(() -> listeners.get(index).accept(List.of(results.get(index))));
         }
     }
 

@@ -122,6 +122,22 @@ class SendCombinerTest {
     }
 
     @Test
+    void resultThatCannotBeConvertedFailsOnlyItsOwnSend() throws Exception {
+        client.write(send("t", "a"), send("t", "b"), send("t", "c"));
+        awaitCalls("a+b+c");
+        SendMessageResponse.Builder response = SendMessageResponse.newBuilder().setStatus(Statuses.OK);
+        response.addEntriesBuilder().setStatus(Statuses.OK).setRecallHandle("not base64");
+        response.addEntriesBuilder().setStatus(Statuses.OK).setOffset(7);
+        response.addEntriesBuilder().setStatus(Statuses.OK).setOffset(8);
+
+        calls.get(0).respond(response);
+
+        assertThat(readResponses(3))
+                .extracting(frame -> frame.opaque() + " " + frame.code())
+                .containsExactlyInAnyOrder("0 " + RemotingResponseCode.ERROR, "1 0", "2 0");
+    }
+
+    @Test
     void batchHasItsOwnCallAndKeepsItsPlaceInItsTopic() throws Exception {
         RemotingFrame batch = frame(0, sendRequestFields("t", "batch", "true"), batchOf(2));
 
