@@ -44,6 +44,10 @@ final class ReplicaLog implements RaftNode {
     private static final int CACHED_ENTRIES = 64;
     /** Entries are trimmed by whole files. */
     private static final int ENTRIES_PER_FILE = 16;
+    /** As in a broker, a file holds at most this part of the storage limit, unless the limit is tiny. */
+    private static final int FILES_PER_LIMIT = 32;
+
+    private static final long FILE_BYTES_MIN = 4 << 10;
     /** A leader that reaches no majority gives up after so long. */
     private static final long QUORUM_TIMEOUT_NANOS = 1_500 * VirtualTime.MILLI;
     /** A leader that rejects writes for so long hands over, as in Raft with its default timeouts. */
@@ -446,8 +450,23 @@ final class ReplicaLog implements RaftNode {
     /** Returns the last index of the file that holds the entry. The boundaries differ between replicas. */
     private long fileEnd(long index) {
         long shift = (long) machine().id().value() * ENTRIES_PER_FILE / BrokerSimulation.REPLICAS;
-        long end = index + Math.floorMod(shift - index, ENTRIES_PER_FILE);
+        long end = endWithinFileSize(index, index + Math.floorMod(shift - index, ENTRIES_PER_FILE));
         return rolledIndex >= index ? Math.min(rolledIndex, end) : end;
+    }
+
+    /** Splits the entries of a file where they exceed its size, and returns the last index of the part that holds the entry. */
+    private long endWithinFileSize(long index, long end) {
+        long fileBytes = Math.max(FILE_BYTES_MIN, process.logBytesMax() / FILES_PER_LIMIT);
+        long first = Math.max(1, end - ENTRIES_PER_FILE + 1);
+        for (long next = first + 1; next <= Math.min(end, commitIndex); next++) {
+            if (group.bytesUpTo(next) - group.bytesUpTo(first - 1) > fileBytes) {
+                if (next > index) {
+                    return next - 1;
+                }
+                first = next;
+            }
+        }
+        return end;
     }
 
     @Override
