@@ -209,9 +209,12 @@ public final class NeedModel {
         topics.putIfAbsent(name, new Topic(name, settings));
     }
 
+    /** A shortened script can delete a topic that it has not created. */
     public void onTopicDeleted(String name) {
-        Topic topic = topic(name);
-        topic.deletedMillis = Math.min(topic.deletedMillis, now.getAsLong());
+        Topic topic = topics.get(name);
+        if (topic != null) {
+            topic.deletedMillis = Math.min(topic.deletedMillis, now.getAsLong());
+        }
     }
 
     /** After a restore, nothing expires. */

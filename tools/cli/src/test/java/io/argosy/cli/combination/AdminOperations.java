@@ -160,8 +160,10 @@ final class AdminOperations {
         long lastIndex = leader.node().readIndex().join();
         leader.node().rollSegment();
 
-        scenario.site.advanceTime(Duration.ofDays(3));
-        runRetentionUntil(scenario, host, () -> stateOf(leader).queues().trimIndex() >= lastIndex);
+        scenario.payments.withLongRetention(() -> {
+            scenario.site.advanceTime(Duration.ofDays(3));
+            runRetentionUntil(scenario, host, () -> stateOf(leader).queues().trimIndex() >= lastIndex);
+        });
         stateOf(leader).machine().flush();
         runRetentionUntil(scenario, host, () -> leader.node().status().firstIndex() > lastIndex);
         return "on " + host;

@@ -110,8 +110,7 @@ final class Payments {
             }
         });
         // Other operations skip more than the default retention.
-        var request = AlterTopicRequest.newBuilder().setName(deadLetterTopic).setRetentionMillis(RETENTION.toMillis());
-        scenario.admin("g1", stub -> stub.alterTopic(request.build()));
+        setRetention(deadLetterTopic, RETENTION);
         return ids.toString();
     }
 
@@ -141,6 +140,30 @@ final class Payments {
     private void finish(String group, Set<String> ids) {
         receive(group, List.copyOf(ids), message -> acknowledge(group, message));
         ids.clear();
+    }
+
+    /** Messages with a retention of up to ten days stay in the log while it has space, so a move by age needs a longer one. */
+    void withLongRetention(Runnable action) {
+        setRetention(RETENTION.multipliedBy(2));
+        action.run();
+        setRetention(RETENTION);
+    }
+
+    private void setRetention(Duration retention) {
+        if (exists) {
+            setRetention(topic, retention);
+        }
+        if (deadLetterCount > 0) {
+            setRetention(deadLetterTopic, retention);
+        }
+    }
+
+    private void setRetention(String name, Duration retention) {
+        var request = AlterTopicRequest.newBuilder()
+                .setName(name)
+                .setRetentionMillis(retention.toMillis())
+                .setAtOnce(true);
+        scenario.admin("g1", stub -> stub.alterTopic(request.build()));
     }
 
     /** Floods a topic without a consumer group until it loses messages, and deletes it. */
