@@ -45,6 +45,9 @@ public final class LogSpaceGate implements WriteGate {
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
     private volatile Map<Integer, WriteBlockedTopic> topicsBlockingTrim = Map.of();
 
+    // Guarded by this.
+    private boolean isReportedFull;
+
     LogSpaceGate(RaftNode raft, SendPacer pacer, Supplier<RetentionObstacle> obstacle) {
         this.raft = raft;
         this.pacer = pacer;
@@ -123,12 +126,25 @@ public final class LogSpaceGate implements WriteGate {
             logFullError = Optional.of(capacity.describeLimit() + ". The log and the history files have "
                     + logBytes + " bytes; at " + (long) (THRESHOLDS.full() * logBytesMax)
                     + ", messages to all topics are rejected");
-            raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
         } else if (logFullError.isPresent() && share < THRESHOLDS.full() - RESUME_SENDS_HYSTERESIS_RATIO) {
             logFullError = Optional.empty();
-            raft.setRejectsWrites(false);
             log.info("messages are accepted again bytes={} max={}", logBytes, logBytesMax);
+        }
+        reportToRaft(share, capacity);
+    }
+
+    /**
+     * Raft transfers the leadership of a replica that stays full for some seconds. Retention frees no space for a replica that is smaller
+     * than the majority, so its gate opens only briefly. Such a replica counts as full until it is no longer nearly full.
+     */
+    private void reportToRaft(double share, StorageCapacity capacity) {
+        boolean staysFull =
+                isReportedFull && capacity.ownBytes() < capacity.usableBytes() && share >= THRESHOLDS.nearlyFull();
+        boolean isFull = logFullError.isPresent() || staysFull;
+        if (isFull != isReportedFull) {
+            isReportedFull = isFull;
+            raft.setRejectsWrites(isFull);
         }
     }
 
