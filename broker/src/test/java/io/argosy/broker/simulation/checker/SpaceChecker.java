@@ -191,7 +191,12 @@ public final class SpaceChecker {
                     reclaimableBytes += leadingBytes(topic, Need.FINISHED, millis);
                 }
             }
-            return reclaimableBytes > MATERIAL_RATIO * limitBytes ? Optional.of(Rule.RECLAIM_ORDER) : Optional.empty();
+            // If the needed messages alone still exceed the limit, no order of reclaiming could have saved the lost
+            // ones.
+            boolean wasUnavoidable = bytesFrom(Need.REPLAYABLE, after) > limitBytes;
+            return reclaimableBytes > MATERIAL_RATIO * limitBytes && !wasUnavoidable
+                    ? Optional.of(Rule.RECLAIM_ORDER)
+                    : Optional.empty();
         }
         if (isJustified.test(Need.DELETED, limitBytes)) {
             return Optional.of(Rule.RECLAIM_ORDER);
