@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * A route source that caches {@link #localBrokerGroups} for a few milliseconds. Every message ID that a remoting client gets
- * contains the leader's address, and looking that address up for each ID would cost more than storing the message.
- * Thread-safe.
+ * contains the leader's address, and every pull response suggests a replica. Looking these up each time would cost more than storing
+ * the message. Thread-safe.
  */
 final class CachingRouteSource implements RouteSource {
 

@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -77,12 +78,12 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     // ---- creating message IDs ----
 
     private HostAddress host(RemotingRequest request) {
-        return host(request.connection, request.frame.client().has(ClientBehavior.READS_IPV6_HOSTS));
+        return host(request.connection, () -> request.frame.client().has(ClientBehavior.READS_IPV6_HOSTS));
     }
 
     /** Returns the advertised address if the client supports its IP version, else the connection's local one. */
-    private HostAddress host(RemotingConnection connection, boolean supportsIpv6) {
-        Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
+    private HostAddress host(RemotingConnection connection, BooleanSupplier supportsIpv6) {
+        Predicate<HostAddress> usable = address -> !address.isIpv6() || supportsIpv6.getAsBoolean();
         return storeHost
                 .advertisedAddress()
                 .filter(usable)
@@ -126,7 +127,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
 
     /** The ID never contains an IPv6 address, so that every client can decode it. */
     Id forTransactionCheck(RemotingConnection producer, long ticket) {
-        return new Id(host(producer, false), encodePosition(ticket));
+        return new Id(host(producer, () -> false), encodePosition(ticket));
     }
 
     /**

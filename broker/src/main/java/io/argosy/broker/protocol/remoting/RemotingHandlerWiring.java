@@ -133,9 +133,10 @@ public final class RemotingHandlerWiring {
         InstantSource clock = server.clock();
         BooleanSupplier isLeader = () -> routes.localBrokerGroups().stream()
                 .anyMatch(group -> group.leader().equals(Optional.of(dependencies.selfId)));
+        RouteSource cachedRoutes = new CachingRouteSource(routes, clock);
         OffsetMessageIds ids = new OffsetMessageIds(
                 dependencies.topicNumbers,
-                new StoreHostResolver(new CachingRouteSource(routes, clock), dependencies.resolver, clock),
+                new StoreHostResolver(cachedRoutes, dependencies.resolver, clock),
                 keys::mayRead);
         clients = new RemotingClientRegistry(dependencies.openTransactions, keys, ids);
         namespaces = server.namespaces();
@@ -149,7 +150,7 @@ public final class RemotingHandlerWiring {
         RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.admission, clock);
         PullAndOffsetHandler pulling = new PullAndOffsetHandler(
                 dependencies.selfId,
-                routes,
+                cachedRoutes,
                 ids,
                 dependencies.queueBounds,
                 dependencies.traces,
