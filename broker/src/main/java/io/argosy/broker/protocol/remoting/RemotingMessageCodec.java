@@ -31,8 +31,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
@@ -60,6 +58,7 @@ final class RemotingMessageCodec {
     private static final ByteString COMPRESSED_EMPTY_BODY = ByteString.fromHex("789c030000000001");
 
     private static final int MAGIC = 0xDAA320A7;
+    private static final int CRC_POSITION = 8;
     private static final int FIXED_FIELDS_BYTES = 83;
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
 
@@ -82,9 +81,6 @@ final class RemotingMessageCodec {
             RemotingProperties.DELAY_SECONDS,
             RemotingProperties.DELAY_MILLIS,
             RemotingProperties.DELIVER_MILLIS);
-
-    private static final Pattern IPV4_ADDRESS_PATTERN =
-            Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3}):(\\d{1,5})");
 
     private RemotingMessageCodec() {}
 
@@ -321,9 +317,7 @@ final class RemotingMessageCodec {
         }
         int total = FIXED_FIELDS_BYTES + host.bytes().size() + body.size() + name.length + text.length;
         ByteBuffer out = ByteBuffer.allocate(total);
-        CRC32 crc = new CRC32();
-        body.asReadOnlyByteBufferList().forEach(crc::update);
-        out.putInt(total).putInt(MAGIC).putInt((int) crc.getValue() & Integer.MAX_VALUE);
+        out.putInt(total).putInt(MAGIC).putInt(0);
         out.putInt(system.getQueueId()).putInt(own.getFlag());
         out.putLong(system.getQueueOffset()).putLong(id.position());
         out.putInt(systemFlag | (host.isIpv6() ? STORE_HOST_IPV6_FLAG : 0) | (empty ? COMPRESSED_FLAG : 0));
@@ -334,6 +328,10 @@ final class RemotingMessageCodec {
         out.putInt(own.getReconsumeTimes()).putLong(0);
         out.putInt(body.size());
         body.copyTo(out);
+        // The checksum of a read-only buffer, such as the original body, would need another copy.
+        CRC32 crc = new CRC32();
+        crc.update(out.slice(out.position() - body.size(), body.size()));
+        out.putInt(CRC_POSITION, (int) crc.getValue() & Integer.MAX_VALUE);
         out.put((byte) name.length).put(name);
         out.putShort((short) text.length).put(text);
         return UnsafeByteOperations.unsafeWrap(out.flip());
@@ -369,15 +367,35 @@ final class RemotingMessageCodec {
 
     /** Packs "IPv4:port" into 4 bytes of address and 4 of port. Returns 0 for other text, such as a host name. */
     private static long packIpv4AndPort(String host) {
-        Matcher address = IPV4_ADDRESS_PATTERN.matcher(host);
-        if (!address.matches()) {
-            return 0;
+        long packed = 0;
+        int start = 0;
+        for (int part = 0; part < 4; part++) {
+            int end = host.indexOf(part < 3 ? '.' : ':', start);
+            int number = parseDigits(host, start, end, 3);
+            if (number < 0) {
+                return 0;
+            }
+            packed = packed << Byte.SIZE | (number & 0xff);
+            start = end + 1;
         }
-        long bytes = 0;
-        for (int part = 1; part <= 4; part++) {
-            bytes = bytes << Byte.SIZE | (Integer.parseInt(address.group(part)) & 0xff);
+        int port = parseDigits(host, start, host.length(), 5);
+        return port < 0 ? 0 : packed << Integer.SIZE | port;
+    }
+
+    /** Returns -1 unless the characters in [start, end) are one to {@code digitsMax} decimal digits. */
+    private static int parseDigits(String text, int start, int end, int digitsMax) {
+        if (end <= start || end - start > digitsMax) {
+            return -1;
         }
-        return bytes << Integer.SIZE | Integer.parseInt(address.group(5));
+        int number = 0;
+        for (int i = start; i < end; i++) {
+            char digit = text.charAt(i);
+            if (digit < '0' || digit > '9') {
+                return -1;
+            }
+            number = 10 * number + digit - '0';
+        }
+        return number;
     }
 
     static boolean isRetryTopic(String topic) {

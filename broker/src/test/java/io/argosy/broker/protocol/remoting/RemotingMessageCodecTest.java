@@ -19,6 +19,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RemotingMessageCodecTest {
 
@@ -97,6 +99,31 @@ class RemotingMessageCodecTest {
                             .getMessageType())
                     .isEqualTo(MessageType.TRANSACTION);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.1.2.3:4711, 0a01020300001267",
+        "255.255.255.255:65535, ffffffff0000ffff",
+        "'', 0",
+        "10.1.2.3, 0",
+        "10.1.2.3:, 0",
+        "10.1.2:3, 0",
+        "10..2.3:1, 0",
+        "10.1.2.3.4:1, 0",
+        "1000.1.2.3:1, 0",
+        "10.1.2.3:100000, 0",
+        "a.b.example.com:1, 0",
+        "[::1]:1, 0"
+    })
+    void bornHostIsZeroUnlessItIsAnIpv4AddressWithAPort(String host, String packed) throws IOException {
+        Message.Builder message = toStoredMessage().toBuilder();
+        message.getSystemPropertiesBuilder().setBornHost(host);
+
+        ByteString encoded =
+                RemotingMessageCodec.encode(message.build(), "t", new OffsetMessageIds.Id(HostAddress.NONE, 99));
+
+        assertThat(encoded.asReadOnlyByteBuffer().getLong(48)).isEqualTo(Long.parseUnsignedLong(packed, 16));
     }
 
     @Test
