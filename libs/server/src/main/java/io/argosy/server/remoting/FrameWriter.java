@@ -1,7 +1,5 @@
 package io.argosy.server.remoting;
 
-import static io.grpc.netty.shaded.io.netty.buffer.Unpooled.wrappedBuffer;
-
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import java.util.ArrayList;
@@ -17,9 +15,8 @@ import java.util.List;
 final class FrameWriter {
 
     /**
-     * The size of a buffer in which small outgoing frames are combined. Bodies of at least this size are written
-     * without a copy. It is also the amount of queued data that triggers an early flush, so that Netty's backpressure
-     * sees that data.
+     * The size from which a buffer takes no further frame. It is also the amount of queued data that triggers an early flush, so
+     * that Netty's backpressure sees that data.
      */
     static final int BUFFER_BYTES = 16 << 10;
 
@@ -96,12 +93,7 @@ final class FrameWriter {
             PendingFrame pending = frames.get(next++);
             onWritten.add(pending.onWritten);
             buffer.writeBytes(pending.frame.encodePrefixAndHeader());
-            if (pending.frame.body().size() >= BUFFER_BYTES) {
-                buffer =
-                        wrappedBuffer(buffer, wrappedBuffer(pending.frame.body().asReadOnlyByteBuffer()));
-            } else if (!pending.frame.body().isEmpty()) {
-                buffer.writeBytes(pending.frame.body().asReadOnlyByteBuffer());
-            }
+            ByteBufOutput.append(pending.frame.body(), buffer);
         }
         var unused = channel.write(buffer).addListener(done -> onWritten.forEach(Runnable::run));
         return next;
