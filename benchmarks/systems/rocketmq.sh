@@ -18,7 +18,7 @@ jvm=(-server -XX:+IgnoreUnrecognizedVMOptions -XX:-UseBiasedLocking -XX:-OmitSta
   -Djava.io.tmpdir="$work/tmp")
 
 # The tunings of the published results, joined with +. benchmarks/README.md lists them among its settings.
-published_tuning=none
+published_tuning=majority+large-transfers+no-index
 tuning=${BENCH_ROCKETMQ_TUNING:-$published_tuning}
 
 # print_tuning NAME: prints settings that replace those of print_controller_settings. With each of them, a send is still
