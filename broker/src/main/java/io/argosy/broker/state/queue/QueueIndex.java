@@ -124,7 +124,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.derivedMinOffsets = new DerivedMinOffsets(store, topics, savedMessages, offsets, this::reader);
         this.locator = new RangeLocator(this, topics, this::reader);
         this.appender = new QueueAppender(store, topics, offsets, bufferLimits);
-        this.reader = new QueueIndexReader(store, appender.buffer(), movedRows);
+        this.reader = new QueueIndexReader(store, appender.buffer(), movedRows, new IndexRowHints());
         this.trim = TrimPoint.load(store, 1);
         this.appliedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
@@ -674,7 +674,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         startOffsets.reload(source);
         derivedMinOffsets.reload(source);
         appender.reload(source);
-        reader = new QueueIndexReader(store, appender.buffer(), movedRows);
+        reader = new QueueIndexReader(store, appender.buffer(), movedRows, new IndexRowHints());
         TrimPoint stored = TrimPoint.load(source, trim.generation() + 1);
         offsets.clear();
         splitRows.clear();

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * Reads the rows of the {@link QueueIndex} from the write buffer, the store and history files, ignoring retention. A row leaves the
  * store only after it was moved or deleted, so the store is asked before the files. Only for a compacted topic do the files come first, because they replace the rows. Thread-safe.
  */
-record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedIndexRows moved) {
+record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedIndexRows moved, IndexRowHints hints) {
 
     Optional<ConsecutiveMessageRange> findRange(int topicId, int queueId, long offset) {
         return lastRangeBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
@@ -46,15 +46,17 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
 
     /** Passes rows to the visitor until it is done, or until no row holds its next offset. */
     void visitRows(int topicId, int queueId, ContiguousRanges visitor) {
+        Predicate<QueueIndexRow> hinting = row -> {
+            hints.set(topicId, queueId, row.baseOffset());
+            return visitor.test(row);
+        };
         for (long before = -1; !visitor.isDone() && visitor.nextOffset() > before; ) {
             before = visitor.nextOffset();
             Optional<QueueIndexRow> compacted = compactedRowAt(topicId, queueId, before);
             if (compacted.isPresent()) {
                 var unused = visitor.test(compacted.get());
-            } else if (lastStoredRowBelow(topicId, queueId, before + 1)
-                    .filter(visitor)
-                    .isPresent()) {
-                scanRows(topicId, queueId, visitor.nextOffset(), visitor.endOffset(), visitor);
+            } else if (storedRowAt(topicId, queueId, before).filter(hinting).isPresent()) {
+                scanRows(topicId, queueId, visitor.nextOffset(), visitor.endOffset(), hinting);
             }
         }
     }
@@ -104,8 +106,26 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
         return moved.hasGaps(topicId) ? moved.rowAt(topicId, queueId, offset) : Optional.empty();
     }
 
+    /** Like {@link #lastStoredRowBelow}, but first tries the rows at which a sequential reader continues. */
+    private Optional<QueueIndexRow> storedRowAt(int topicId, int queueId, long offset) {
+        return bufferedRowBelow(topicId, queueId, offset + 1)
+                .or(() -> rowStartingAt(topicId, queueId, hints.get(topicId, queueId))
+                        .filter(row -> row.contains(offset)))
+                .or(() -> rowStartingAt(topicId, queueId, offset))
+                .or(() -> lastStoredRowBelow(topicId, queueId, offset + 1));
+    }
+
+    private Optional<QueueIndexRow> rowStartingAt(int topicId, int queueId, long baseOffset) {
+        return store.get(Family.QUEUE_INDEX, key(topicId, queueId, baseOffset))
+                .map(value -> new QueueIndexRow(baseOffset, value));
+    }
+
+    private Optional<QueueIndexRow> bufferedRowBelow(int topicId, int queueId, long offset) {
+        return buffer.bufferedRowOf(topicId, queueId).filter(row -> row.baseOffset() < offset);
+    }
+
     private Optional<QueueIndexRow> lastStoredRowBelow(int topicId, int queueId, long offset) {
-        Optional<QueueIndexRow> open = buffer.bufferedRowOf(topicId, queueId).filter(row -> row.baseOffset() < offset);
+        Optional<QueueIndexRow> open = bufferedRowBelow(topicId, queueId, offset);
         if (open.isPresent()) {
             return open;
         }

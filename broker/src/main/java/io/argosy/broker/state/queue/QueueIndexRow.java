@@ -26,6 +26,11 @@ record QueueIndexRow(long baseOffset, byte[] value) {
         return ranges;
     }
 
+    boolean contains(long offset) {
+        return baseOffset <= offset
+                && decodeWhile(range -> range.endOffset() <= offset).endOffset() > offset;
+    }
+
     /** Returns the row's first message in [from, to) whose range passes the test. The interval must not be empty. */
     Optional<MessagePosition> firstMatching(long from, long to, Predicate<ConsecutiveMessageRange> passes) {
         Predicate<ConsecutiveMessageRange> matches =

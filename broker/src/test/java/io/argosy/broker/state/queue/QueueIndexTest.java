@@ -35,6 +35,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueIndexTest {
 
@@ -96,6 +98,33 @@ class QueueIndexTest {
         assertThat(counted.queues.minOffset(TOPIC, 0))
                 .as("after a trim of too many rows to scan")
                 .isEqualTo(380);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void sequentialReadersGetTheirOwnRowsAndOneReaderNeedsNoBackwardSeek(int readerCount) {
+        AtomicInteger backwardSeeks = new AtomicInteger();
+        LeaderFixture counted =
+                new LeaderFixture(countingProxy(StateStore.class, store, "scanBackwards", backwardSeeks));
+        counted.commit(new CreateTopic(1, "orders", 4, Duration.ofHours(1)));
+        long[] indexes = IntStream.range(0, 300)
+                .mapToLong(i -> counted.commit(batch(TOPIC, 0, 10, 2)))
+                .toArray();
+        counted.queues.minOffset(TOPIC, 0);
+        backwardSeeks.set(0);
+
+        for (int position = 0; position < 300; position++) {
+            for (int reader = 0; reader < readerCount; reader++) {
+                int offset = 300 * reader + position;
+                var ranges = counted.queues.locate(TOPIC, 0, new OffsetInterval(offset, 600), 1, 1, Long.MAX_VALUE);
+                assertThat(ranges.get(0).baseOffset()).isEqualTo(offset);
+                assertThat(ranges.get(0).logIndex()).isEqualTo(indexes[offset / 2]);
+            }
+        }
+
+        if (readerCount == 1) {
+            assertThat(backwardSeeks).hasValue(0);
+        }
     }
 
     @Test
