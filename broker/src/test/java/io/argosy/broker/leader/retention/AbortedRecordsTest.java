@@ -153,6 +153,8 @@ class AbortedRecordsTest extends HistoryFixture {
 
         assertThat(leader.queues.locate(1, 0, 0, 10)).hasSize(10).allMatch(ConsecutiveMessageRange::isAborted);
 
-        assertThat(store.lookupCount() - before).isOne();
+        assertThat(store.lookupCount() - before)
+                .as("the index row and the abort row")
+                .isEqualTo(2);
     }
 }
