@@ -13,7 +13,8 @@ public final class MostLaggingGroup {
     static final MostLaggingGroup NONE = new MostLaggingGroup(Optional::empty);
 
     private final Supplier<Optional<String>> search;
-    private volatile @Nullable Optional<String> result;
+    private volatile Optional<String> result = Optional.empty();
+    private volatile boolean hasSearched;
 
     MostLaggingGroup(Supplier<Optional<String>> search) {
         this.search = search;
@@ -21,12 +22,11 @@ public final class MostLaggingGroup {
 
     /** Holds no lock during the search, which takes that of the consumer groups. Concurrent first callers may therefore each search. */
     public Optional<String> name() {
-        Optional<String> name = result;
-        if (name == null) {
-            name = search.get();
-            result = name;
+        if (!hasSearched) {
+            result = search.get();
+            hasSearched = true;
         }
-        return name;
+        return result;
     }
 
     @Override
