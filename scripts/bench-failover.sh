@@ -163,8 +163,7 @@ for part in ${parts//,/ }; do
   case $part in
     argosy) measure_pauses 10 kill-leader,kill-follower,freeze-leader,freeze-follower,cut-leader,cut-follower ;;
     machines) measure_pauses 3 kill-machine ;;
-    # A tuning for throughput could lose acknowledged messages in a failover.
-    rocketmq) BENCH_ROCKETMQ_TUNING=none measure_pauses 3 kill-leader,freeze-leader --mode Controller ;;
+    rocketmq) measure_pauses 3 kill-leader,freeze-leader --mode Controller ;;
     kafka) measure_pauses 3 kill-leader,freeze-leader ;;
     overload)
       for _ in $(seq "${trials:-1}"); do

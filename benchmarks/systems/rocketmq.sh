@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Apache RocketMQ 5: one group of three brokers in Controller mode, and a name server that includes the controller.
 # Variants: controller; sync-flush (SYNC_FLUSH); proxy (with its gRPC proxy in cluster mode, as a separate process, for the
-# RocketMQ gRPC client); dledger (the deprecated DLedger mode, whose results are not published).
+# RocketMQ gRPC client); failover (as proxy, with the replication settings of RocketMQ's sample configuration, and without
+# tunings); dledger (the deprecated DLedger mode, whose results are not published).
 # `single VERSION COMMAND...` runs a command beside one small broker, in a network namespace that has only loopback.
 # `pair VERSION COMMAND...` does the same with two small brokers, g1 and g2, and with orderMessageEnable.
 . "$(dirname "$0")/common.sh"
@@ -52,13 +53,16 @@ brokerRole=SLAVE
 brokerIP2=127.0.0.1
 haListenPort=$(peer "$1")
 allAckInSyncStateSet=true
-minInSyncReplicas=2
 # Each broker retains 4 GiB, as those of Argosy and Kafka do.
 replicasPerDiskPartition=3
 logicalDiskSpaceCleanForciblyThreshold=$retained_share
 # By default, a send that has waited for 200 ms is rejected. This is the client's timeout.
 waitTimeMillsInSendQueue=3000
 EOF
+  # A tuning could lose acknowledged messages in a failover. With minInSyncReplicas=2, a new master would reject sends
+  # until the other slave has joined it, which can take as long as the old master is frozen; see benchmarks/README.md.
+  [ "$2" != failover ] || return 0
+  echo minInSyncReplicas=2
   [ "$2" != sync-flush ] || echo flushDiskType=SYNC_FLUSH
   for name in ${tuning//+/ }; do
     # With SYNC_FLUSH, nothing would move the data from the pool to the file.
@@ -81,6 +85,7 @@ EOF
 }
 
 is_dledger() { [ "$(cat "$work/variant")" = dledger ]; }
+is_failover() { [ "$(cat "$work/variant")" = failover ]; }
 
 start_node() {
   local n=$1
@@ -221,11 +226,22 @@ healthy_leader() {
     END { if (brokers != 3 || !leader) exit 1; print leader }'
 }
 
+# Replaces the logs of the previous cluster in $work-logs. Each process writes its log files below its home directory.
+keep_logs() {
+  local directory
+  [ -d "$work/logs" ] || return 0
+  rm -rf "$work-logs"
+  mv "$work/logs" "$work-logs"
+  for directory in "$work"/home/*/logs; do
+    [ ! -d "$directory" ] || mv "$directory" "$work-logs/$(basename "${directory%/logs}")"
+  done
+}
+
 names="rocketmq-1 rocketmq-2 rocketmq-3 rocketmq-proxy rocketmq-namesrv"
 case ${1:-} in
   prepare) fetch_peer rocketmq; fetch_peer official ;;
   start)
-    [[ ${2:-} =~ ^(controller|sync-flush|proxy|dledger)$ ]] || { echo "there is no RocketMQ variant '${2:-}'" >&2; exit 2; }
+    [[ ${2:-} =~ ^(controller|sync-flush|proxy|failover|dledger)$ ]] || { echo "there is no RocketMQ variant '${2:-}'" >&2; exit 2; }
     # The replication and controller ports ignore bindAddress, and listen on all interfaces.
     if [ "${BENCH_NAMESPACE:-}" != "$(readlink /proc/self/ns/net)" ]; then
       echo "RocketMQ would listen on all interfaces, so it needs the network namespace that the benchmark scripts create" >&2
@@ -239,7 +255,7 @@ case ${1:-} in
     for n in 1 2 3; do start_node $n; done
     for n in 1 2 3; do wait_port "$(port $n)" "$work/logs/$n.log"; done
     retry healthy_leader >/dev/null
-    if [ "$2" = proxy ]; then start_proxy; fi
+    if [ "$2" = proxy ] || is_failover; then start_proxy; fi
     ;;
   check-tuning) for name in ${2//+/ }; do print_tuning "$name" >/dev/null; done ;;
   proxy) start_proxy ;;
@@ -266,7 +282,11 @@ case ${1:-} in
     NAMESRV_ADDR=127.0.0.1:$namesrv BROKER_ADDR=127.0.0.1:$(port 1) GRPC_ADDR=127.0.0.1:$grpc "${@:2}"
     ;;
   stop) for name in $names; do stop_process "$name" TERM & done; wait ;;
-  wipe) for name in $names; do stop_process "$name" KILL; done; rm -rf "$data" "$work/logs" "$work/home" "$work/conf" "$work/tmp" ;;
+  wipe)
+    for name in $names; do stop_process "$name" KILL; done
+    keep_logs
+    rm -rf "$data" "$work/home" "$work/conf" "$work/tmp"
+    ;;
   kill) for n in $(targets "$2"); do stop_process "rocketmq-$n" KILL; done ;;
   restart) for n in $(targets "$2"); do start_node "$n"; done; for n in $(targets "$2"); do wait_port "$(port "$n")" "$work/logs/$n.log"; done ;;
   create-topic)
@@ -274,7 +294,8 @@ case ${1:-} in
     admin updateTopic -c RaftCluster -t "$2" -r "$3" -w "$3" -a "+message.type=${type^^}" >>"$work/logs/admin.log" 2>&1
     # RocketMQ delivers in order only to an ordered consumer group. This one has the name of the topic.
     [ "$type" != fifo ] || admin updateSubGroup -c RaftCluster -g "$2" -o true >>"$work/logs/admin.log" 2>&1
-    sleep 5
+    # The failover benchmark has a warm-up, in which the topic reaches the other brokers.
+    is_failover || sleep 5
     ;;
   delete-topic) admin deleteTopic -c RaftCluster -t "$2" >>"$work/logs/admin.log" 2>&1 ;;
   endpoints) if [ "$2" = GRPC ]; then echo 127.0.0.1:$grpc; else echo 127.0.0.1:$namesrv; fi ;;
@@ -297,5 +318,5 @@ case ${1:-} in
       --driver rocketmq --endpoints 127.0.0.1:$namesrv --pids "$pids" --control "$self" \
       -O brokerPorts="$(port 1),$(port 2),$(port 3)"
     ;;
-  *) sed -n '2,6p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,7p' "$0" >&2; exit 2 ;;
 esac

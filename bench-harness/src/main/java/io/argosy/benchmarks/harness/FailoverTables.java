@@ -46,7 +46,7 @@ final class FailoverTables {
         FailoverTables tables = new FailoverTables(lines, language);
         tables.addPauses("argosy", "Argosy");
         tables.addPauses("machines", tables.translate("three broker groups on three machines", "三台机器上的三个 Broker 组"));
-        tables.addPauses("rocketmq", tables.describeRocketMq());
+        tables.addRocketMq();
         tables.addPauses("kafka", "Kafka");
         tables.addOverload();
         tables.addConnections();
@@ -54,12 +54,19 @@ final class FailoverTables {
     }
 
     /** Results without a mode are from earlier versions, which ran RocketMQ in DLedger mode. */
-    private String describeRocketMq() {
+    private void addRocketMq() {
         List<JsonNode> part = where(lines, "part", "rocketmq");
-        if (part.stream().allMatch(line -> line.path("mode").asText().equals("Controller"))) {
-            return translate("RocketMQ in Controller mode", "RocketMQ（Controller 模式）");
+        if (part.stream().noneMatch(line -> line.path("mode").asText().equals("Controller"))) {
+            addPauses("rocketmq", translate("RocketMQ in its deprecated DLedger mode", "RocketMQ（已弃用的 DLedger 模式）"));
+            return;
         }
-        return translate("RocketMQ in its deprecated DLedger mode", "RocketMQ（已弃用的 DLedger 模式）");
+        addPauses("rocketmq", translate("RocketMQ in Controller mode", "RocketMQ（Controller 模式）"));
+        text.append(translate(
+                "With RocketMQ's [sample settings](../../benchmarks/README.md#rocketmq-in-a-failover), a new leader"
+                        + " acknowledges sends alone until a follower joins it. Argosy and Kafka require two replicas here.",
+                "使用 RocketMQ 的[示例配置](../../../benchmarks/README.md#rocketmq-in-a-failover)时，"
+                        + "新 Leader 在有 Follower 加入之前会独自确认发送。在这些测量中，Argosy 和 Kafka 始终要求两个副本。"));
+        text.append("\n\n");
     }
 
     private void addPauses(String name, String system) {

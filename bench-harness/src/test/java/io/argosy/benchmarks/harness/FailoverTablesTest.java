@@ -34,9 +34,9 @@ class FailoverTablesTest {
         String earlier = "{'part':'rocketmq','commit':'a','failure':'KILL_LEADER'}\n";
         String later = "{'part':'rocketmq','commit':'b','mode':'Controller','failure':'KILL_LEADER'}\n";
 
-        assertThat(format(directory, earlier)).contains("DLedger mode").doesNotContain("Controller");
+        assertThat(format(directory, earlier)).contains("DLedger mode").doesNotContain("Controller", "alone");
         assertThat(format(directory, earlier + later))
-                .contains("RocketMQ in Controller mode", "Leader killed (1)")
+                .contains("RocketMQ in Controller mode", "Leader killed (1)", "acknowledges sends alone")
                 .doesNotContain("DLedger");
     }
 

@@ -35,7 +35,7 @@ final class ScriptedCluster {
                 "start",
                 switch (system) {
                     case KAFKA -> "default";
-                    case ROCKETMQ -> "proxy";
+                    case ROCKETMQ -> "failover";
                     default -> "fsync";
                 });
         for (ClientFamily family : ClientFamily.values()) {
