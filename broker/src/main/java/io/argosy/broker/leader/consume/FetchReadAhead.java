@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,8 +31,11 @@ final class FetchReadAhead {
     /** How long the batches wait for the next fetch. A slower client gets no read-ahead. */
     static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A client that orders its queues itself may never reach some batches, which must not keep their files open. */
+    private static final long AGE_NANOS_MAX = 3 * EXPIRY_NANOS;
+
     /** The batches that start at a position, which their holder must release. */
-    record Loaded(CopiedBatches copy, int sizeBytes, long endOffset) {}
+    record Loaded(CopiedBatches copy, int sizeBytes, long endOffset, long readNanos) {}
 
     private record Position(int topicId, int queueId, long offset, IsolationLevel isolation) {
 
@@ -96,7 +99,7 @@ final class FetchReadAhead {
     }
 
     /**
-     * Starts to read for the next fetch, and releases the batches that it will not ask for.
+     * Starts to read for the next fetch, and releases the batches that it will not ask for or that are too old.
      *
      * @param expected the queues of the next fetch, in the order in which it will read them
      * @param bytesMax the size of its response
@@ -105,7 +108,8 @@ final class FetchReadAhead {
     void start(List<Selection> expected, int bytesMax, ReadAheadSink sink, boolean acceptsFiles) {
         Set<Position> wanted = new HashSet<>();
         expected.forEach(selection -> wanted.add(Position.of(selection)));
-        release(position -> !wanted.contains(position));
+        long nowNanos = timers.nanoTime();
+        release((position, batches) -> !wanted.contains(position) || nowNanos - batches.readNanos >= AGE_NANOS_MAX);
         Pass pass;
         synchronized (this) {
             if (closed) {
@@ -133,7 +137,7 @@ final class FetchReadAhead {
     }
 
     void discard() {
-        release(position -> true);
+        release((position, batches) -> true);
     }
 
     void close() {
@@ -144,11 +148,12 @@ final class FetchReadAhead {
         discard();
     }
 
-    private void release(Predicate<Position> isUnwanted) {
+    private void release(BiPredicate<Position, Loaded> isUnwanted) {
         List<Loaded> unwanted = new ArrayList<>();
         synchronized (this) {
             generation++;
-            loaded.entrySet().removeIf(each -> isUnwanted.test(each.getKey()) && unwanted.add(each.getValue()));
+            loaded.entrySet()
+                    .removeIf(each -> isUnwanted.test(each.getKey(), each.getValue()) && unwanted.add(each.getValue()));
         }
         unwanted.forEach(each -> each.copy.release());
     }
@@ -242,7 +247,8 @@ final class FetchReadAhead {
             if (batches == null || copy == null) {
                 return false;
             }
-            boolean kept = tryKeep(startGeneration, next, new Loaded(copy, batches.sizeBytes(), batches.endOffset()));
+            var result = new Loaded(copy, batches.sizeBytes(), batches.endOffset(), timers.nanoTime());
+            boolean kept = tryKeep(startGeneration, next, result);
             if (kept) {
                 read.recordSent(batches.endOffset() - next.offset());
                 remainingBytes -= batches.sizeBytes();

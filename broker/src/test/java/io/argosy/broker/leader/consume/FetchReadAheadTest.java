@@ -103,6 +103,26 @@ class FetchReadAheadTest {
         assertThat(readAhead()).isEmpty();
     }
 
+    /** Such batches can keep a deleted file open, and their verification becomes outdated. */
+    @Test
+    void batchesThatAPromptClientNeverReachesAreReleased() {
+        Runnable fetchOnlyQueue0 = () -> assertThat(broker.fetch(1, BATCH_BYTES, queueAt(0, 0), queueAt(1, 4))
+                        .outcome())
+                .isEqualTo("0a|");
+        fetchOnlyQueue0.run();
+        fetchOnlyQueue0.run();
+        RecordReadFixture.Copy unreached = broker.copies.get(0);
+        assertThat(unreached.records).isEqualTo("4e");
+
+        for (int i = 0; i < 6; i++) {
+            assertThat(broker.copies).contains(unreached);
+            broker.advance(Duration.ofMillis(500));
+            fetchOnlyQueue0.run();
+        }
+
+        assertThat(broker.copies).doesNotContain(unreached);
+    }
+
     @Test
     void waitingFetchHoldsNoBatches() {
         readAheadAtOffset2();
