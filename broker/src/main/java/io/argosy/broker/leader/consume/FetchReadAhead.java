@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a session's next response from a backlog while the client processes the last one (ADR 85). It only replaces
+ * Reads a session's next two responses from a backlog while the client processes the last one (ADR 85). It only replaces
  * reads: the next fetch still checks its leadership, permissions and offsets. Thread-safe.
  */
 final class FetchReadAhead {
@@ -99,10 +99,10 @@ final class FetchReadAhead {
     }
 
     /**
-     * Starts to read for the next fetch, and releases the batches that it will not ask for or that are too old.
+     * Starts to read for the next fetches, and releases the batches that they will not ask for or that are too old.
      *
      * @param expected the queues of the next fetch, in the order in which it will read them
-     * @param bytesMax the size of its response
+     * @param bytesMax the size of one response
      * @param acceptsFiles whether large batches may stay in their files
      */
     void start(List<Selection> expected, int bytesMax, ReadAheadSink sink, boolean acceptsFiles) {
@@ -110,6 +110,7 @@ final class FetchReadAhead {
         expected.forEach(selection -> wanted.add(Position.of(selection)));
         long nowNanos = timers.nanoTime();
         release((position, batches) -> !wanted.contains(position) || nowNanos - batches.readNanos >= AGE_NANOS_MAX);
+        long spareBytes = sink.spareBytes();
         Pass pass;
         synchronized (this) {
             if (closed) {
@@ -121,7 +122,9 @@ final class FetchReadAhead {
                 return;
             }
             int heldBytes = loaded.values().stream().mapToInt(Loaded::sizeBytes).sum();
-            pass = new Pass(started, expected.iterator(), bytesMax - heldBytes, sink, acceptsFiles);
+            // Other sessions need scarce memory for their first response.
+            int responses = 2L * bytesMax - heldBytes <= spareBytes ? 2 : 1;
+            pass = new Pass(started, expected.iterator(), responses * bytesMax - heldBytes, sink, acceptsFiles);
         }
         reader.execute(pass);
     }

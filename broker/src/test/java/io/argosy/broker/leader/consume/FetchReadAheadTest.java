@@ -54,12 +54,28 @@ class FetchReadAheadTest {
     @Test
     void readAheadFollowsTheRotationOfALimitedResponse() {
         broker.responseBytesMax = BATCH_BYTES + 1;
+        broker.spareMemoryBytes = 2L * broker.responseBytesMax - 1;
         assertThat(fetch(0, 0)).isEqualTo("0a|");
         assertThat(fetch(1, 0)).isEqualTo("|0a");
 
         assertThat(readAhead()).containsExactly("1b");
         assertThat(fetch(1, 1)).isEqualTo("1b|");
         assertThat(broker.usedCopyCount).isOne();
+    }
+
+    @Test
+    void twoResponsesAreReadAheadIfThereIsMemoryForBoth() {
+        broker.responseBytesMax = BATCH_BYTES + 1;
+        broker.spareMemoryBytes = 2L * broker.responseBytesMax;
+        assertThat(fetch(0, 4)).isEqualTo("0a|");
+        assertThat(fetch(1, 4)).isEqualTo("|4e");
+        assertThat(readAhead()).containsExactly("1b", "5f");
+
+        assertThat(fetch(1, 5)).isEqualTo("1b|");
+        assertThat(readAhead()).containsExactly("5f", "2c");
+
+        assertThat(fetch(2, 5)).isEqualTo("|5f");
+        assertThat(broker.usedCopyCount).isEqualTo(2);
     }
 
     @Test
