@@ -23,7 +23,6 @@ import java.util.function.Supplier;
 
 /** Implements {@link BatchReader}. Committed log entries never change, so followers can serve reads too. */
 final class BatchReadService implements BatchReader {
-    private static final int RANGES_PER_READ_MIN = 8;
     private static final int RANGES_PER_READ_MAX = 1024;
 
     private final ConsumeContext shared;
@@ -62,9 +61,6 @@ final class BatchReadService implements BatchReader {
 
     private final class ReadSession implements Session {
         final BatchLoader.Reader batches = loader.openReader();
-
-        /** The moving average of a range's size in a response, to estimate how many ranges the next read needs. */
-        int averageRangeBytes = 16 << 10;
 
         @Override
         public void execute(Runnable task) {
@@ -134,15 +130,15 @@ final class BatchReadService implements BatchReader {
             if (offset >= bounds.stableOffset()) {
                 return Optional.of(new Result(Optional.empty(), offset, bounds, false));
             }
-            int rangesMax = RANGES_PER_READ_MIN
-                    + Math.min(RANGES_PER_READ_MAX - RANGES_PER_READ_MIN, bytesMax / session.averageRangeBytes);
+            int limit = session.batches.limitResponseBytes(Math.min(bytesMax, READ_BYTES_MAX));
             try {
-                var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
+                var ranges = reader.state
+                        .queues()
+                        .locate(topicId, queueId, offset, Integer.MAX_VALUE, RANGES_PER_READ_MAX, limit);
                 if (ranges.isEmpty() || bounds().minOffset() > offset) {
                     return offsetOutOfRangeResult(bounds(), sink); // The messages were trimmed meanwhile.
                 }
-                return load(
-                        ranges, session.batches.limitResponseBytes(Math.min(bytesMax, READ_BYTES_MAX)), sink, bounds);
+                return load(ranges, limit, sink, bounds);
             } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
                 // The queue index may point to log entries that this replica cannot read, for example while it installs
                 // a snapshot.
@@ -169,7 +165,6 @@ final class BatchReadService implements BatchReader {
             if (count == 0) {
                 return Optional.empty(); // The first entry is not in memory, and this thread must not read the disk.
             }
-            session.averageRangeBytes = Math.max(1, (3 * session.averageRangeBytes + bytes / count) / 4);
             long nextOffset = ranges.get(count - 1).endOffset() - sink.omittedCount();
             read.recordSent(nextOffset - offset);
             position.recordRead(offset, nextOffset);
