@@ -112,7 +112,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
                 .or(() -> rowStartingAt(topicId, queueId, hints.get(topicId, queueId))
                         .filter(row -> row.contains(offset)))
                 .or(() -> rowStartingAt(topicId, queueId, offset))
-                .or(() -> lastStoredRowBelow(topicId, queueId, offset + 1));
+                .or(() -> lastWrittenRowBelow(topicId, queueId, offset + 1));
     }
 
     private Optional<QueueIndexRow> rowStartingAt(int topicId, int queueId, long baseOffset) {
@@ -125,10 +125,11 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
     }
 
     private Optional<QueueIndexRow> lastStoredRowBelow(int topicId, int queueId, long offset) {
-        Optional<QueueIndexRow> open = bufferedRowBelow(topicId, queueId, offset);
-        if (open.isPresent()) {
-            return open;
-        }
+        return bufferedRowBelow(topicId, queueId, offset).or(() -> lastWrittenRowBelow(topicId, queueId, offset));
+    }
+
+    /** The caller must ask the buffer first, or it could miss a row that is moving to the store. */
+    private Optional<QueueIndexRow> lastWrittenRowBelow(int topicId, int queueId, long offset) {
         List<QueueIndexRow> found = new ArrayList<>(1);
         store.scanBackwards(
                 Family.QUEUE_INDEX, key(topicId, queueId, 0), key(topicId, queueId, offset), (key, value) -> {
