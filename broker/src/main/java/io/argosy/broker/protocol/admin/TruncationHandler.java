@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -85,10 +86,11 @@ record TruncationHandler(AdminDependencies dependencies, InstantSource clock) {
         long bytes = 0;
         long firstInLog = range.from;
         if (queues().hasGaps(topicId)) {
-            HistoryTable history = queues().history();
-            bytes = history.fileBytesFrom(topicId, range.queueId, range.from)
-                    - history.fileBytesFrom(topicId, range.queueId, range.to);
-            firstInLog = Math.max(firstInLog, history.endOffset(topicId, range.queueId));
+            for (HistoryTable.Located located : queues().history().extentsFrom(topicId, range.queueId, range.from)) {
+                HistoryExtent extent = located.extent();
+                bytes += extent.fileBytesFrom(range.from) - extent.fileBytesFrom(range.to);
+                firstInLog = Math.max(firstInLog, extent.endOffset());
+            }
         }
         return firstInLog >= range.to
                 ? bytes
