@@ -14,7 +14,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Counts the unread messages that deletions take from the consumer groups, and finds the read messages that can become gaps. The methods
@@ -22,8 +21,7 @@ import java.util.stream.Stream;
  */
 final class ConsumerGroupLosses {
 
-    private final Map<String, AppliedGroup> groups;
-    private final Map<Integer, AppliedGroup> softDeletedGroups;
+    private final ConsumerGroupLookup lookup;
     private final Set<AppliedQueue> dirtyQueues;
     private final DeletionCounts deletionCounts;
     private final QueueOffsetRanges offsetRanges;
@@ -31,14 +29,12 @@ final class ConsumerGroupLosses {
     private volatile BiConsumer<String, Integer> skipListener = (group, topicId) -> {};
 
     ConsumerGroupLosses(
-            Map<String, AppliedGroup> groups,
-            Map<Integer, AppliedGroup> softDeletedGroups,
+            ConsumerGroupLookup lookup,
             Set<AppliedQueue> dirtyQueues,
             DeletionCounts deletionCounts,
             QueueOffsetRanges offsetRanges,
             Predicate<Feature> featureEnabled) {
-        this.groups = groups;
-        this.softDeletedGroups = softDeletedGroups;
+        this.lookup = lookup;
         this.dirtyQueues = dirtyQueues;
         this.deletionCounts = deletionCounts;
         this.offsetRanges = offsetRanges;
@@ -70,8 +66,9 @@ final class ConsumerGroupLosses {
                 deletionCounts.recordLossOfTopic(topicId, deletions, millis);
             }
             for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-                int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
-                deletionCounts.recordLoss(groupId, topicId, queuesOf(name, topicId), deletions, millis);
+                int groupId =
+                        Objects.requireNonNull(lookup.groups().get(name)).stored.groupId();
+                deletionCounts.recordLoss(groupId, topicId, lookup.queuesOf(name, topicId), deletions, millis);
             }
         }
         if (!command.gaps().isEmpty()) {
@@ -94,7 +91,7 @@ final class ConsumerGroupLosses {
     /** Keeps the messages below a topic's new start offsets out of the deletion counts. */
     private void beforeTruncation(int topicId, Map<Integer, Long> offsetsByQueue) {
         deletionCounts.skipTruncatedOfTopic(topicId, offsetsByQueue);
-        stored().forEach(group -> {
+        lookup.stored().forEach(group -> {
             Map<Integer, AppliedQueue> queues = group.queuesByTopicId.get(topicId);
             if (queues != null) {
                 offsetsByQueue.forEach((queueId, offset) -> deletionCounts.skipTruncated(
@@ -117,13 +114,14 @@ final class ConsumerGroupLosses {
     long startOfCountedLoss(int topicId, int queueId, long end, DeleteBefore.Cause cause) {
         long start = deletionCounts.startOfCountedLossOfTopic(topicId, queueId, end);
         for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-            int groupId = Objects.requireNonNull(groups.get(name)).stored.groupId();
+            int groupId =
+                    Objects.requireNonNull(lookup.groups().get(name)).stored.groupId();
             var queue = new StoredQueue(groupId, topicId, queueId);
-            long counted = deletionCounts.startOfCountedLoss(queue, queuesOf(name, topicId), end);
+            long counted = deletionCounts.startOfCountedLoss(queue, lookup.queuesOf(name, topicId), end);
             if (cause == DeleteBefore.Cause.ACKNOWLEDGED) {
                 // Delivered messages stay between the gaps, and are not counted.
-                counted =
-                        Math.max(counted, deletionCounts.firstOffsetCountedBeforeGaps(queue, queuesOf(name, topicId)));
+                counted = Math.max(
+                        counted, deletionCounts.firstOffsetCountedBeforeGaps(queue, lookup.queuesOf(name, topicId)));
             }
             start = Math.min(start, counted);
         }
@@ -132,7 +130,7 @@ final class ConsumerGroupLosses {
 
     long lastLossMillis(String name, int topicId) {
         return deletionCounts.lastLossMillis(
-                Optional.ofNullable(groups.get(name))
+                Optional.ofNullable(lookup.groups().get(name))
                         .map(group -> group.stored.groupId())
                         .orElse(DeletionCounts.NO_GROUP),
                 topicId);
@@ -146,12 +144,13 @@ final class ConsumerGroupLosses {
 
     /** Includes the deleted consumer groups, which can be restored. The start offset then does not tell what they have missed. */
     private List<AppliedGroup> storedReaders(int topicId) {
-        return stored().filter(group -> group.queuesByTopicId.containsKey(topicId))
+        return lookup.stored()
+                .filter(group -> group.queuesByTopicId.containsKey(topicId))
                 .toList();
     }
 
     Optional<DeleteBefore.StartOffset> findUnreadBetweenGaps(String name, int topicId, OptionalInt onlyQueueId) {
-        Map<Integer, AppliedQueue> queues = queuesOf(name, topicId);
+        Map<Integer, AppliedQueue> queues = lookup.queuesOf(name, topicId);
         for (int queueId : onlyQueueId.isPresent() ? Set.of(onlyQueueId.getAsInt()) : queues.keySet()) {
             AppliedQueue queue = queues.get(queueId);
             if (queue != null
@@ -167,7 +166,7 @@ final class ConsumerGroupLosses {
     List<FirstUnreadOffset> firstUnreadOffsetsInQueue(int topicId, int queueId) {
         List<FirstUnreadOffset> unread = new ArrayList<>();
         for (String name : deletionCounts.consumerGroupsOf(topicId)) {
-            AppliedQueue queue = queuesOf(name, topicId).get(queueId);
+            AppliedQueue queue = lookup.queuesOf(name, topicId).get(queueId);
             if (queue != null) {
                 unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset()));
             }
@@ -177,17 +176,17 @@ final class ConsumerGroupLosses {
 
     OffsetSet acknowledgedByAllOutOfOrder(GroupQueueKey slowest, Predicate<String> isIgnored) {
         var read = new OffsetSet();
-        findQueue(slowest).ifPresent(queue -> read.addAll(queue.progress.readOutOfOrder()));
+        lookup.findQueue(slowest).ifPresent(queue -> read.addAll(queue.progress.readOutOfOrder()));
         for (String name : deletionCounts.consumerGroupsOf(slowest.topicId())) {
             if (read.size() > 0 && !name.equals(slowest.group())) {
-                QueueProgress progress = findQueue(new GroupQueueKey(name, slowest.topicId(), slowest.queueId()))
+                QueueProgress progress = lookup.findQueue(new GroupQueueKey(name, slowest.topicId(), slowest.queueId()))
                         .map(queue -> queue.progress)
                         .orElseGet(QueueProgress::new);
                 long end = isIgnored.test(name) ? progress.readEndOffset() : Long.MAX_VALUE;
                 read.retainWithin(progress.firstUnreadOffset(), end, progress.readOutOfOrder());
             }
         }
-        for (AppliedGroup deleted : softDeletedGroups.values()) {
+        for (AppliedGroup deleted : lookup.softDeletedGroups().values()) {
             AppliedQueue queue = deleted.queuesOf(slowest.topicId()).get(slowest.queueId());
             if (read.size() > 0 && queue != null) {
                 QueueProgress progress = queue.progress;
@@ -195,18 +194,5 @@ final class ConsumerGroupLosses {
             }
         }
         return read;
-    }
-
-    private Stream<AppliedGroup> stored() {
-        return Stream.concat(groups.values().stream(), softDeletedGroups.values().stream());
-    }
-
-    private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
-        AppliedGroup group = groups.get(name);
-        return group == null ? Map.of() : group.queuesOf(topicId);
-    }
-
-    private Optional<AppliedQueue> findQueue(GroupQueueKey key) {
-        return Optional.ofNullable(queuesOf(key.group(), key.topicId()).get(key.queueId()));
     }
 }

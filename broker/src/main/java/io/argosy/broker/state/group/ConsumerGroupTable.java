@@ -72,6 +72,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** By ID. Their progress is frozen, except that it is removed for a topic that is deleted permanently. */
     private final Map<Integer, AppliedGroup> softDeletedGroups = new TreeMap<>();
 
+    private final ConsumerGroupLookup lookup = new ConsumerGroupLookup(groups, softDeletedGroups);
     private final GenerationStore generations = new GenerationStore();
     private final StateStore store;
     private final IntPredicate topicExists;
@@ -136,8 +137,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         this.topicVisible = topicVisible;
         this.offsetRanges = offsetRanges;
         this.deletionCounts = deletionCounts;
-        this.losses = new ConsumerGroupLosses(
-                groups, softDeletedGroups, dirtyQueues, deletionCounts, offsetRanges, featureEnabled);
+        this.losses = new ConsumerGroupLosses(lookup, dirtyQueues, deletionCounts, offsetRanges, featureEnabled);
         load(store);
     }
 
@@ -195,8 +195,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     public synchronized void restartDeletionCounts() {
         deletionCounts.clearCounts();
-        stored().forEach(group -> group.queuesByTopicId.forEach(
-                (topicId, queues) -> deletionCounts.startCounting(group.stored.groupId(), topicId, queues.keySet())));
+        lookup.stored()
+                .forEach(group -> group.queuesByTopicId.forEach((topicId, queues) ->
+                        deletionCounts.startCounting(group.stored.groupId(), topicId, queues.keySet())));
     }
 
     @Override
@@ -314,7 +315,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns where a Kafka consumer resumes, whichever protocol has read the queue. May block on the state store. */
     public synchronized Optional<CommittedOffset> committedOffset(GroupQueueKey queue) {
-        return findQueue(queue).flatMap(applied -> applied.committedOffset(store));
+        return lookup.findQueue(queue).flatMap(applied -> applied.committedOffset(store));
     }
 
     /**
@@ -512,7 +513,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Like {@link #hasProgress}, but a Kafka subscription without a commit does not count. */
     public synchronized boolean hasPosition(String name, int topicId) {
-        return queuesOf(name, topicId).values().stream().anyMatch(queue -> queue.progress.hasPosition());
+        return lookup.queuesOf(name, topicId).values().stream().anyMatch(queue -> queue.progress.hasPosition());
     }
 
     private synchronized void storeFilters(StoreConsumerFilters command) {
@@ -623,7 +624,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns the lowest unacknowledged offset at or above the given one. */
     public synchronized long nextUnacked(GroupQueueKey queue, long from) {
-        return findQueue(queue)
+        return lookup.findQueue(queue)
                 .map(applied -> applied.progress.nextUnacked(from))
                 .orElse(from);
     }
@@ -634,7 +635,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private Optional<AppliedQueue> findQueueHoldingLease(LeasedMessage settled) {
-        return findQueue(new GroupQueueKey(settled.group(), settled.topicId(), settled.queueId()))
+        return lookup.findQueue(new GroupQueueKey(settled.group(), settled.topicId(), settled.queueId()))
                 .filter(queue -> queue.progress
                         .lease(settled.offset())
                         .filter(lease -> lease.receiptNonce() == settled.nonce())
@@ -785,10 +786,6 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .toList();
     }
 
-    private Stream<AppliedGroup> stored() {
-        return Stream.concat(groups.values().stream(), softDeletedGroups.values().stream());
-    }
-
     private Optional<AppliedGroup> findGroup(String name) {
         return Optional.ofNullable(groups.get(name));
     }
@@ -798,20 +795,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return findGroup(name).map(group -> group.queuesByTopicId).orElse(Map.of());
     }
 
-    private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
-        return findGroup(name).map(group -> group.queuesOf(topicId)).orElse(Map.of());
-    }
-
     private Stream<AppliedQueue> queuesOf(String name) {
         return queuesByTopicOf(name).values().stream().flatMap(queues -> queues.values().stream());
     }
 
     private static GroupQueueKey keyOf(String name, AppliedQueue queue) {
         return new GroupQueueKey(name, queue.key.topicId(), queue.key.queueId());
-    }
-
-    private Optional<AppliedQueue> findQueue(GroupQueueKey ref) {
-        return Optional.ofNullable(queuesOf(ref.group(), ref.topicId()).get(ref.queueId()));
     }
 
     private synchronized void deleteTopicProgress(DeleteTopicProgress command) {
@@ -926,7 +915,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             firstAckTimeoutGroupIdDirty = false;
         }
         for (int topicId : deletedTopics) {
-            stored().forEach(group -> ConsumerProgressStore.deleteTopic(batch, group.stored.groupId(), topicId));
+            lookup.stored().forEach(group -> ConsumerProgressStore.deleteTopic(batch, group.stored.groupId(), topicId));
         }
         removedTopics.forEach(topic -> ConsumerProgressStore.deleteTopic(batch, topic.groupId, topic.topicId));
         removedTopics.clear();
@@ -975,7 +964,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Removes all progress in a permanently deleted topic, whose ID is never reused. Applier thread only. */
     public synchronized void onTopicDeleted(int topicId) {
-        stored().forEach(group -> deleteTopicProgress(group, topicId));
+        lookup.stored().forEach(group -> deleteTopicProgress(group, topicId));
         deletionCounts.onTopicDeleted(topicId);
         deletedTopics.add(topicId);
     }
@@ -988,7 +977,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized void onTopicRestored(int topicId, long entryTimeMillis) {
         long untilMillis = entryTimeMillis + ACK_GRACE_AFTER_RESTORE_MILLIS;
         for (String name : groups.keySet()) {
-            for (AppliedQueue queue : queuesOf(name, topicId).values()) {
+            for (AppliedQueue queue : lookup.queuesOf(name, topicId).values()) {
                 releaseLeases(queue, untilMillis, lease -> lease.autoRenew() && lease.visibleAtMillis() > untilMillis);
             }
         }
@@ -1002,7 +991,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized void invalidateReceiptHandles(long belowNonce, long entryTimeMillis) {
         minValidReceiptNonce = Math.max(minValidReceiptNonce, belowNonce);
         countersDirty = true;
-        stored().forEach(group -> {
+        lookup.stored().forEach(group -> {
             StoredGroup old = group.stored;
             group.stored = new StoredGroup(
                     old.name(),
@@ -1024,7 +1013,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * the first consumer to reconnect would cause the messages of the others to be skipped. Applier thread only.
      */
     public synchronized void markAllFiltersUsed(long entryTimeMillis) {
-        stored().forEach(group -> {
+        lookup.stored().forEach(group -> {
             group.filters.replaceAll((topicId, filters) -> filters.stream()
                     .map(filter -> new RetainedFilter(filter.sql(), filter.expression(), entryTimeMillis))
                     .toList());
@@ -1080,16 +1069,19 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** Returns copies of a consumer group's progress in a topic, by queue id. Queues without progress are omitted. */
     public synchronized Map<Integer, QueueProgress> copyProgress(String group, int topicId) {
         Map<Integer, QueueProgress> copies = new TreeMap<>();
-        queuesOf(group, topicId).forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
+        lookup.queuesOf(group, topicId)
+                .forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
         return copies;
     }
 
     public synchronized Optional<QueueProgress> copyProgress(GroupQueueKey queue) {
-        return findQueue(queue).map(applied -> new QueueProgress(applied.progress));
+        return lookup.findQueue(queue).map(applied -> new QueueProgress(applied.progress));
     }
 
     public synchronized OptionalLong pullOffset(GroupQueueKey queue) {
-        return findQueue(queue).map(applied -> applied.progress.pullOffset()).orElse(OptionalLong.empty());
+        return lookup.findQueue(queue)
+                .map(applied -> applied.progress.pullOffset())
+                .orElse(OptionalLong.empty());
     }
 
     @Override
@@ -1162,7 +1154,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         readable.forEach((ref, range) -> {
             if (group.queuesByTopicId.containsKey(ref.topicId())) {
                 QueueProgress progress =
-                        findQueue(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
+                        lookup.findQueue(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
                 progress.leaseRanges()
                         .forEach(leased -> clients.merge(leased.lease().clientId(), (long) leased.count(), Long::sum));
                 queues.add(view(
@@ -1212,7 +1204,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Counts the unacknowledged messages that were redelivered, or negatively acknowledged with a reason. */
     public synchronized long countFailingMessages(String name, int topicId) {
-        return queuesOf(name, topicId).values().stream()
+        return lookup.queuesOf(name, topicId).values().stream()
                 .mapToLong(queue -> queue.progress.countLeases(0, Long.MAX_VALUE, ConsumerGroupTable::hasFailed))
                 .sum();
     }
@@ -1243,7 +1235,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         List<FirstUnreadOffset> unread = new ArrayList<>();
         deletionCounts
                 .consumerGroupsOf(topicId)
-                .forEach(name -> queuesOf(name, topicId)
+                .forEach(name -> lookup.queuesOf(name, topicId)
                         .forEach((queueId, queue) ->
                                 unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset()))));
         return unread;
@@ -1276,7 +1268,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         long fewestRead = Long.MAX_VALUE;
         for (String name : deletionCounts.consumerGroupsOf(topicId)) {
             long read = 0;
-            for (AppliedQueue queue : queuesOf(name, topicId).values()) {
+            for (AppliedQueue queue : lookup.queuesOf(name, topicId).values()) {
                 Long from = fromOffsets.get(queue.key.queueId());
                 if (from != null) {
                     read += Math.max(0, queue.progress.firstUnreadOffset() - from)
