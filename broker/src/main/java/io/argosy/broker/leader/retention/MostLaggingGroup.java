@@ -2,7 +2,6 @@ package io.argosy.broker.leader.retention;
 
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The consumer group with the most unread messages of a topic, whose progress frees the most space. The search visits all consumer groups
@@ -27,15 +26,5 @@ public final class MostLaggingGroup {
             hasSearched = true;
         }
         return result;
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof MostLaggingGroup group && name().equals(group.name());
-    }
-
-    @Override
-    public int hashCode() {
-        return name().hashCode();
     }
 }

@@ -54,6 +54,7 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.recursive.comparison.RecursiveComparisonConfiguration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,8 +97,18 @@ class TopicBacklogsTest {
     private TopicBacklog backlog(int topicId) {
         TopicBacklog backlog =
                 backlogs.backlogOf(state.topics().topicIncludingDeleted(topicId).orElseThrow());
-        assertThat(backlogs.measureAll()).contains(backlog);
+        assertThat(backlogs.measureAll())
+                .usingRecursiveFieldByFieldElementComparator(backlogComparison())
+                .contains(backlog);
         return backlog;
+    }
+
+    private static RecursiveComparisonConfiguration backlogComparison() {
+        return RecursiveComparisonConfiguration.builder()
+                .withIgnoreAllOverriddenEquals(false)
+                .withIgnoredOverriddenEqualsForTypes(TopicBacklog.class)
+                .withEqualsForType((one, two) -> one.name().equals(two.name()), MostLaggingGroup.class)
+                .build();
     }
 
     /** Builds a batch whose messages have the given body sizes, which are also their IDs. */
@@ -400,7 +411,10 @@ class TopicBacklogsTest {
                 other = ReplicatedState.of(otherStore);
                 otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, InstantSource.system(), () -> 0);
             }
-            assertThat(otherBacklogs.measureAll()).as("round %d", round).isEqualTo(backlogs.measureAll());
+            assertThat(otherBacklogs.measureAll())
+                    .as("round %d", round)
+                    .usingRecursiveFieldByFieldElementComparator(backlogComparison())
+                    .isEqualTo(backlogs.measureAll());
             assertThat(storedTopicLogBytesRows(otherStore))
                     .as("round %d", round)
                     .isEqualTo(storedTopicLogBytesRows(store));
