@@ -9,6 +9,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -66,7 +67,7 @@ public final class TopicSpaceGate implements WriteGate {
     private volatile SendLimits sendLimits;
 
     // Used only on the applier thread.
-    private final Set<TopicView> topicsWithNewMessages = new HashSet<>();
+    private final Set<Integer> topicIdsWithNewMessages = new HashSet<>();
     private final Set<Integer> topicsGrownSinceShareUpdate = new HashSet<>();
     private long bytesSinceShareUpdate;
     private long appliedTerm;
@@ -94,15 +95,8 @@ public final class TopicSpaceGate implements WriteGate {
         this.throttle = new SendThrottle(logSpace::allowedBytesPerSecond, logSpace.floods()::onRateExceeded, timers);
         this.margins = new TombstoneMargins(queues);
         this.leading = leading;
-        queues.addAppendListener((topicId, queueId, stableOffset) -> onNewMessages(topicId));
-        state.pending().onAdded(this::onNewMessages);
-    }
-
-    private void onNewMessages(int topicId) {
-        topics.topic(topicId)
-                .map(backlogs::withCurrentProtection)
-                .filter(this::isMeasured)
-                .ifPresent(topicsWithNewMessages::add);
+        queues.addAppendListener((topicId, queueId, stableOffset) -> topicIdsWithNewMessages.add(topicId));
+        state.pending().onAdded(topicIdsWithNewMessages::add);
     }
 
     /** Dead letters and retries can count against the share of another topic. */
@@ -234,20 +228,34 @@ public final class TopicSpaceGate implements WriteGate {
         if (term != appliedTerm) {
             appliedTerm = term;
             measureAllBacklogs(this::estimateBacklog);
-        } else if (!topicsWithNewMessages.isEmpty() && features.isOn(Feature.RESERVES)) {
-            updateLimitsIfNeeded(entries);
-            for (TopicView topic : topicsWithNewMessages) {
-                if (writeBlockOf(topic).isEmpty() && mayBeFull(topic)) {
-                    estimateBacklog(topic);
-                }
-            }
+        } else if (features.isOn(Feature.RESERVES)) {
+            measureGrownTopics(entries);
         }
-        topicsWithNewMessages.clear();
+        topicIdsWithNewMessages.clear();
     }
 
-    private void updateLimitsIfNeeded(List<LogEntry> entries) {
+    private void measureGrownTopics(List<LogEntry> entries) {
+        List<TopicView> grown = new ArrayList<>();
+        for (int topicId : topicIdsWithNewMessages) {
+            topics.topic(topicId)
+                    .map(backlogs::withCurrentProtection)
+                    .filter(this::isMeasured)
+                    .ifPresent(grown::add);
+        }
+        if (grown.isEmpty()) {
+            return;
+        }
+        updateLimitsIfNeeded(grown, entries);
+        for (TopicView topic : grown) {
+            if (writeBlockOf(topic).isEmpty() && mayBeFull(topic)) {
+                estimateBacklog(topic);
+            }
+        }
+    }
+
+    private void updateLimitsIfNeeded(List<TopicView> grown, List<LogEntry> entries) {
         boolean isNew = false;
-        for (TopicView topic : topicsWithNewMessages) {
+        for (TopicView topic : grown) {
             topicsGrownSinceShareUpdate.add(topic.topicId());
             isNew |= !measurements.containsKey(topic.topicId());
         }
