@@ -9,7 +9,9 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -17,6 +19,7 @@ import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.transaction.TransactionCommand;
 import io.argosy.broker.state.transaction.TransactionFixture;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,6 +85,22 @@ final class ConsumerGroupExpiryTest {
         steps.end(open, false);
         advanceTime(Duration.ofDays(1));
         assertThat(expiredGroups).containsExactly("g");
+    }
+
+    @Test
+    void consumerGroupWithUnprocessedRetriesIsKeptAndStaysExpired() {
+        leader.commit(new CreateTopic(1, ResourceNames.RETRY_PREFIX + "g", 1, WEEK));
+        long nowMillis = leader.nowMillis.get();
+        var retry = new PublishBatch.Builder(2, 0, nowMillis, PublishBatch.ClientHash.NONE, 1, 2)
+                .add(ByteBuffer.wrap(new byte[] {0x22, 0}), 0, 2, 0);
+        var due =
+                new PendingReleaseCondition.Time(nowMillis + Duration.ofDays(30).toMillis());
+        leader.commit(new StorePendingMessages(nowMillis, List.of(due), retry.build(), ""));
+
+        advanceTime(Duration.ofDays(8));
+
+        assertThat(expiry.isExpired("g")).isTrue();
+        assertThat(expiredGroups).isEmpty();
     }
 
     @Test
