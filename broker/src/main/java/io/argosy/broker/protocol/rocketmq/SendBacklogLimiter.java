@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Normally there is no limit. When a send is slow while many are in flight, the limiter starts to measure the
  * throughput. If sends are still slow at the end of an interval, it rejects those that would wait for more than a third
  * of their timeout at that throughput. A pause is not measured, because it is over when the first slow send finishes.
+ * The measured throughput rises with each response, and falls only after an interval that ends with a slow backlog.
  */
 final class SendBacklogLimiter {
 
@@ -71,7 +72,8 @@ final class SendBacklogLimiter {
     synchronized boolean rejects(long timeoutNanos, long nowNanos) {
         endIntervalIfDue(nowNanos);
         if (state != State.LIMITING
-                || costInFlight < Math.max((double) BACKLOG_COST_MIN, costPerNano * timeoutNanos / 3)) {
+                || costInFlight
+                        < Math.max((double) BACKLOG_COST_MIN, costPerNanoAtLeast(INTERVAL_NANOS) * timeoutNanos / 3)) {
             return false;
         }
         limitedUntilNanos = lastSlowSendEndNanos + LIMIT_EXTENSION_NANOS;
@@ -100,12 +102,24 @@ final class SendBacklogLimiter {
     private void endIntervalIfDue(long nowNanos) {
         long elapsedNanos = nowNanos - intervalStartNanos;
         if (state != State.UNLIMITED && elapsedNanos >= INTERVAL_NANOS) {
-            // Sends finish in batches, so the throughput of a single interval varies widely.
-            double measured = (double) costAnsweredInInterval / elapsedNanos;
-            costPerNano = state == State.MEASURING ? measured : (costPerNano + measured) / 2;
+            if (state == State.MEASURING) {
+                costPerNano = (double) costAnsweredInInterval / elapsedNanos;
+            } else {
+                costPerNano = hasSlowBacklog() ? averageCostPerNano(elapsedNanos) : costPerNanoAtLeast(elapsedNanos);
+            }
             boolean overloaded = hasSlowBacklog() || nowNanos - limitedUntilNanos < 0;
             startInterval(overloaded ? State.LIMITING : State.UNLIMITED, nowNanos);
         }
+    }
+
+    /** Sends finish in batches, so the throughput of a single interval varies widely. */
+    private double averageCostPerNano(long intervalNanos) {
+        return (costPerNano + (double) costAnsweredInInterval / intervalNanos) / 2;
+    }
+
+    /** An interval that is unfinished, or has no slow backlog, does not show all that the broker can store. */
+    private double costPerNanoAtLeast(long intervalNanos) {
+        return Math.max(costPerNano, averageCostPerNano(intervalNanos));
     }
 
     private void startInterval(State next, long nowNanos) {

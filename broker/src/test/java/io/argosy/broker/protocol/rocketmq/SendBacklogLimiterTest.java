@@ -107,6 +107,38 @@ final class SendBacklogLimiterTest {
     }
 
     @Test
+    void limitRisesAsSoonAsAColdBrokerAnswersItsBacklog() {
+        run(1, 3_000, 0);
+        inFlight.remove().permit.release(true, nowNanos);
+        run(1, 3_000, 0);
+        run(1, 0, 100_000, 1);
+
+        run(1, 5_000, 100_000);
+
+        assertThat(rejected).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10})
+    void quietTimeDoesNotLowerTheLimit(int offeredPerSecond) {
+        run(5, 3_000, 1_000);
+        run(25, offeredPerSecond, 1_000, 1);
+
+        run(1, 8_000, 1_000, 1);
+
+        assertThat(rejected).isZero();
+    }
+
+    @Test
+    void limitFallsWithTheThroughput() {
+        run(5, 3_000, 2_000);
+
+        run(20, 3_000, 500);
+
+        assertThat(inFlight).hasSizeLessThan(600);
+    }
+
+    @Test
     void limitIsForgottenWhileNothingIsSent() {
         run(10, 3_000, 1_000);
         inFlight.forEach(send -> send.permit.release(false, nowNanos));
