@@ -91,6 +91,17 @@ final class OutboundPeerStream {
     record ConnectionContext(
             ScheduledExecutorService timer, PeerProver prover, RandomGenerator random, int inboundBytesMax) {}
 
+    /**
+     * The connections of one dial, in order. Behind a proxy, an error does not tell whether the peer is down or plaintext is rejected. A
+     * stream therefore falls back to TLS only if plaintext fails both before and after a successful TLS handshake.
+     */
+    private enum DialStep {
+        PLAINTEXT,
+        TLS_PROBE,
+        PLAINTEXT_AGAIN,
+        TLS
+    }
+
     private final ReplicaId peer;
     private final InetSocketAddress address;
     /**
@@ -141,10 +152,11 @@ final class OutboundPeerStream {
 
     /** Each reconnect tries plaintext again, because the peer may have restarted with another setting. */
     void dial() {
-        connect(plaintextServerName.isPresent());
+        connect(plaintextServerName.isPresent() ? DialStep.PLAINTEXT : DialStep.TLS);
     }
 
-    private void connect(boolean plaintext) {
+    private void connect(DialStep step) {
+        boolean plaintext = step == DialStep.PLAINTEXT || step == DialStep.PLAINTEXT_AGAIN;
         ConnectionAttempt attempt;
         synchronized (this) {
             if (closed) {
@@ -160,43 +172,40 @@ final class OutboundPeerStream {
                 ? context.prover().authenticatePlaintext(attempt.channel, plaintextServerName.orElseThrow())
                 : context.prover().authenticate(attempt.channel);
         var unused = authenticated.whenComplete((proved, failure) -> {
-            if (failure == null) {
+            if (failure == null && step == DialStep.TLS_PROBE) {
+                replace(attempt, DialStep.PLAINTEXT_AGAIN);
+            } else if (failure == null) {
                 attempt.open();
-            } else if (plaintext && isRejectionByPeer(Status.fromThrowable(failure))) {
-                attempt.channel.shutdownNow();
-                dialWithTls(Status.fromThrowable(failure));
-            } else {
+            } else if (!plaintext || isConnectionRejected(failure)) {
                 attempt.ended(failure);
+            } else if (step == DialStep.PLAINTEXT) {
+                replace(attempt, DialStep.TLS_PROBE);
+            } else {
+                logPlaintextRejection(Status.fromThrowable(failure));
+                replace(attempt, DialStep.TLS);
             }
         });
     }
 
-    /** A network error has a cause or is a timeout. It must not make two replicas use TLS that both allow plaintext. */
-    private static boolean isRejectionByPeer(Status status) {
-        return status.getCause() == null && status.getCode() != Status.Code.DEADLINE_EXCEEDED;
-    }
-
-    private void dialWithTls(Status plaintextRejection) {
-        String reason = plaintextRejection.getCode() + " "
-                + StatusDescription.of(plaintextRejection).orElse("");
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            if (!reason.equals(lastPlaintextRejection)) {
-                lastPlaintextRejection = reason;
-                log.warn(
-                        "peer.plaintext has no effect for a peer that rejects plaintext, so TLS is used; set it on"
-                                + " both replicas peer={} address={} reason={}",
-                        peer,
-                        addressText,
-                        reason);
-            }
-        }
+    private void replace(ConnectionAttempt attempt, DialStep next) {
+        attempt.channel.shutdownNow();
         try {
-            context.timer().execute(() -> connect(/* plaintext= */ false));
+            context.timer().execute(() -> connect(next));
         } catch (RejectedExecutionException e) {
             log.debug("not redialing, the transport is closed peer={} kind={}", peer, kind);
+        }
+    }
+
+    private synchronized void logPlaintextRejection(Status status) {
+        String reason = status.getCode() + " " + StatusDescription.of(status).orElse("");
+        if (!closed && !reason.equals(lastPlaintextRejection)) {
+            lastPlaintextRejection = reason;
+            log.warn(
+                    "peer.plaintext has no effect for a peer that rejects plaintext, so TLS is used; set it on"
+                            + " both replicas, and check any proxy between them peer={} address={} reason={}",
+                    peer,
+                    addressText,
+                    reason);
         }
     }
 

@@ -48,6 +48,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -227,6 +228,37 @@ class GrpcPeerTransportTest {
                     .containsOnly(secondAllows ? 1L : 0L);
             assertThat(first.peerRejectionReason()).isEmpty();
             second.close();
+        }
+    }
+
+    @Test
+    void appendsUsePlaintextAlthoughAProxyHasClosedTheFirstConnection() throws Exception {
+        assertThat(plaintextPeerCountBehind(RecordingProxy::closeNextPlaintextConnection))
+                .isOne();
+    }
+
+    @Test
+    void appendsUseTlsBehindAProxyThatResetsPlaintextConnections() throws Exception {
+        assertThat(plaintextPeerCountBehind(RecordingProxy::resetPlaintextConnections))
+                .isZero();
+    }
+
+    /** Waits until appends pass a proxy between two replicas that both allow plaintext. */
+    private long plaintextPeerCountBehind(Consumer<RecordingProxy> configuration) throws Exception {
+        allowingPlaintext.addAll(List.of(REPLICA_ONE, REPLICA_TWO));
+        InetSocketAddress target = address(REPLICA_TWO);
+        try (RecordingProxy proxy = new RecordingProxy(target)) {
+            configuration.accept(proxy);
+            addresses.put(REPLICA_TWO, proxy.address());
+            GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
+            start(secondMember, SECRET, secondListener, target).joinGroup(group);
+            transport.joinGroup(group);
+            await().until(() -> {
+                transport.send(
+                        REPLICA_TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, "one")), false));
+                return !secondListener.receivedMessages.isEmpty();
+            });
+            return transport.plaintextPeerCount();
         }
     }
 
