@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.apache.kafka.common.IsolationLevel.READ_COMMITTED;
 import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.query.DisplayMessage;
+import io.argosy.broker.Broker;
 import io.argosy.cli.Run;
 import io.argosy.cli.combination.TopicModel.Entry;
 import io.argosy.cli.combination.TopicModel.Row;
@@ -21,6 +23,7 @@ import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.GroupQueueInfo;
 import java.io.IOException;
 import java.net.URLEncoder;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,6 +31,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -76,6 +80,17 @@ final class AdminReaders {
                 .stream()
                 .collect(Collectors.toMap(
                         queue -> scenario.layout.partitionsOf(host).get(queue.getQueueId()), GroupQueueInfo::getLag));
+    }
+
+    /** The leader must replicate without TLS to exactly the followers with which it shares the setting. */
+    static void plaintextPeers(Scenario scenario, RandomGenerator random) {
+        Set<Integer> allowing = scenario.layout.plaintextReplicas;
+        int expected = allowing.contains(scenario.site.leader().replica()) ? allowing.size() - 1 : 0;
+        Broker leader = scenario.leader("g1");
+        await().pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(Scenario.metric(leader, "argosy_raft_plaintext_peers"))
+                        .isEqualTo(expected));
     }
 
     static void list(Scenario scenario, RandomGenerator random) {

@@ -32,6 +32,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 /** The {@link Operation}s of applications: sends, transactions and offset commits. */
 final class ClientOperations {
 
+    static final int LARGE_VALUE_BYTES = 64 << 10;
+
     private static final List<String> TEXT_KEYS = List.of("a", "b", "c", "d", "e");
     static final List<String> KAFKA_KEYS = List.of("a", "b", "c", "d", "\0\0\1\377", "\376k");
     private static final List<String> CODECS = List.of("none", "gzip", "lz4", "zstd");
@@ -73,6 +75,21 @@ final class ClientOperations {
             scenario.kafka.send(producer, batch);
             return describe(batch);
         }
+    }
+
+    /** The batch is large enough to be fetched from its file without a copy, once it has left the tail cache. */
+    static String sendLargeKafkaBatch(Scenario scenario, RandomGenerator random) throws Exception {
+        int queue = pick(random, scenario.model.queues);
+        List<Entry> batch = newBatch(scenario, random, queue, KAFKA_KEYS);
+        String value = "v" + scenario.model.entries.size() + "-".repeat(LARGE_VALUE_BYTES);
+        Entry large = scenario.model.append(
+                queue, new Content(pick(random, KAFKA_KEYS), value, List.of()), scenario.stepMillis);
+        large.recordMillis = scenario.stepMillis;
+        batch.add(large);
+        try (var producer = scenario.kafka.newProducer("none", null)) {
+            scenario.kafka.send(producer, batch);
+        }
+        return describe(batch);
     }
 
     static String sendWithArgosy(Scenario scenario, RandomGenerator random) {
@@ -118,6 +135,12 @@ final class ClientOperations {
     static String sendWithRemoting(Scenario scenario, RandomGenerator random) throws IOException {
         List<Entry> batch = newBatch(scenario, random, pick(random, scenario.model.queues), TEXT_KEYS);
         scenario.rocketMqOf(batch.get(0).queue).sendWithRemoting(batch);
+        return recordStoreTimes(scenario, batch);
+    }
+
+    static String sendSinglyWithRemoting(Scenario scenario, RandomGenerator random) throws IOException {
+        List<Entry> batch = newBatch(scenario, random, pick(random, scenario.model.queues), TEXT_KEYS);
+        scenario.rocketMqOf(batch.get(0).queue).sendSinglyWithRemoting(batch);
         return recordStoreTimes(scenario, batch);
     }
 

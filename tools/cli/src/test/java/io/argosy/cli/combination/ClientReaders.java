@@ -170,7 +170,7 @@ final class ClientReaders {
             if (millis == 1) {
                 from = scenario.model.lowestReadOffset(queue);
             }
-            assertThat(scenario.rocketMqOf(queue).pullWithRemoting(queue, from))
+            assertThat(scenario.rocketMqOf(queue).pullWithRemoting(queue, from, 5))
                     .as("from %d/%d", queue, from)
                     .isEqualTo(textRows(scenario.model.readable(queue, from, READ_COMMITTED)));
         }

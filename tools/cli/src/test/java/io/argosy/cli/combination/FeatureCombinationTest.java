@@ -1,6 +1,7 @@
 package io.argosy.cli.combination;
 
 import static io.argosy.cli.combination.Scenario.pick;
+import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
@@ -9,7 +10,10 @@ import io.argosy.broker.PlacementConfig;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.cli.backup.Site;
+import io.argosy.raft.RaftConfig;
 import io.argosy.wire.testing.LongRun;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -77,6 +81,22 @@ class FeatureCombinationTest {
         verifyScript(
                 Layout.REPLICATED_COORDINATOR,
                 "send with Kafka, open a transaction, stage an offset, change the leader, send in a transaction, commit, open a transaction, abort, compact");
+    }
+
+    @Test
+    void combinedSendsAndZeroCopyFetchesWorkThroughAFailoverAndCompaction() throws Exception {
+        verifyScript(
+                Layout.REPLICATED_COORDINATOR,
+                "send a large Kafka batch, send singly with remoting, change the leader, compact, send a large Kafka batch, send with Kafka");
+
+        Path replicas = requireNonNull(
+                requireNonNull(site).config(Site.firstGroupReplica(1)).dataDir().getParent());
+        // The replicas delete files during the search.
+        await().ignoreException(UncheckedIOException.class).until(() -> {
+            try (Stream<Path> files = Files.walk(replicas)) {
+                return files.anyMatch(file -> file.toString().endsWith(".sent"));
+            }
+        });
     }
 
     @Test
@@ -259,7 +279,7 @@ class FeatureCombinationTest {
                 config.acceptsKafkaClients(),
                 /* kafkaLocalAdmin= */ true,
                 config.openTo(),
-                config.raft(),
+                raftOf(config),
                 new TopicDefaults(
                         new TopicCatalog.AutoCreate(false, 1), config.topics().retention()),
                 config.memory(),
@@ -272,6 +292,24 @@ class FeatureCombinationTest {
                         Map.of(),
                         Optional.empty(),
                         PlacementConfig.KafkaReads.LEADER));
+    }
+
+    /** With several broker groups, a large batch leaves the tail cache with the next entry, and is then fetched from its file. */
+    private static BrokerConfig.Raft raftOf(BrokerConfig config) {
+        BrokerConfig.Raft raft = config.raft();
+        RaftConfig.ReplicationLimits limits = raft.limits();
+        return new BrokerConfig.Raft(
+                raft.timing(),
+                new RaftConfig.ReplicationLimits(
+                        limits.batchBytesMax(),
+                        limits.inflightBytesMax(),
+                        limits.uncommittedBytesMax(),
+                        layout.isMapped() ? ClientOperations.LARGE_VALUE_BYTES : limits.tailCacheBytes(),
+                        limits.readerThreads(),
+                        limits.catchupBytesPerSecond()),
+                raft.storage(),
+                raft.replicasPerDisk(),
+                layout.plaintextReplicas.contains(config.replica()));
     }
 
     @AfterAll

@@ -1,12 +1,12 @@
 package io.argosy.cli.combination;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
 import io.argosy.cli.backup.Site;
+import io.argosy.cli.combination.TopicModel.Row;
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -14,6 +14,9 @@ import org.apache.kafka.common.IsolationLevel;
 
 /** The {@link Reader}s in a follower's zone. Every read must be right, and is repeated if the leader has served it. */
 final class FollowerReaders {
+
+    /** The smallest response that comes with a permit. */
+    private static final int MESSAGES_PER_PULL = 2;
 
     private FollowerReaders() {}
 
@@ -34,15 +37,37 @@ final class FollowerReaders {
         int id = pickFollower(scenario, random);
         Broker follower = scenario.site.broker(Site.firstGroupReplica(id));
         await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
-            String before = fetchedBytes(follower);
+            double before = Scenario.metric(follower, "argosy_fetch_bytes");
             try (var consumer = scenario.argosy
                     .pullConsumer(scenario.topic + "-argosy")
                     .zone("z" + id)
                     .build()) {
                 return ClientReaders.pull(scenario, random, consumer) == 0
-                        || !fetchedBytes(follower).equals(before);
+                        || Scenario.metric(follower, "argosy_fetch_bytes") > before;
             }
         });
+    }
+
+    /** The leader serves the first pull of each queue, and permits the follower to serve the next ones. */
+    static void pullWithRemoting(Scenario scenario, RandomGenerator random) throws IOException {
+        Broker follower = scenario.site.broker(Site.firstGroupReplica(pickFollower(scenario, random)));
+        List<Integer> queues = scenario.layout.partitionsOf("g1");
+        double before = Scenario.metric(follower, "argosy_deliver_total");
+        try (var connections = new RocketMqConnections(follower.clientAddress().port(), scenario.topic, queues)) {
+            await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
+                boolean needsSecondPull = false;
+                for (int queue : queues) {
+                    long from = scenario.model.lowestReadOffset(queue);
+                    List<Row> rows = connections.pullWithRemoting(queue, from, MESSAGES_PER_PULL);
+                    assertThat(rows)
+                            .as("from %d/%d", queue, from)
+                            .isEqualTo(ClientReaders.textRows(
+                                    scenario.model.readable(queue, from, IsolationLevel.READ_COMMITTED)));
+                    needsSecondPull |= rows.size() > MESSAGES_PER_PULL;
+                }
+                return !needsSecondPull || Scenario.metric(follower, "argosy_deliver_total") > before;
+            });
+        }
     }
 
     /** Waits until the follower has applied the operation, because it may serve deleted messages until then. */
@@ -52,16 +77,5 @@ final class FollowerReaders {
         var node = scenario.site.broker(Site.firstGroupReplica(id)).node();
         await().pollDelay(Duration.ZERO).until(() -> node.status().appliedIndex() >= index);
         return id;
-    }
-
-    private static String fetchedBytes(Broker broker) throws IOException {
-        try (var in =
-                URI.create("http://" + broker.opsAddress() + "/metrics").toURL().openStream()) {
-            return new String(in.readAllBytes(), UTF_8)
-                    .lines()
-                    .filter(line -> line.startsWith("argosy_fetch_bytes"))
-                    .findFirst()
-                    .orElseThrow();
-        }
     }
 }

@@ -69,6 +69,7 @@ final class KafkaClients implements AutoCloseable {
 
     KafkaProducer<String, String> newProducer(String codec, @Nullable String transactionalId) {
         var config = config(Map.of("linger.ms", 60_000, "compression.type", codec, "transaction.timeout.ms", 900_000));
+        config.put("batch.size", 2 * ClientOperations.LARGE_VALUE_BYTES);
         if (transactionalId != null) {
             config.put("transactional.id", transactionalId);
         }

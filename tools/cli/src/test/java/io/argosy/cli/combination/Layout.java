@@ -2,21 +2,26 @@ package io.argosy.cli.combination;
 
 import io.argosy.cli.backup.Site;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** The broker groups of a cluster, and of the topic's partitions. Only g1 has three replicas, and so changes its leader. */
-@SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
+@SuppressWarnings("ImmutableEnumChecker") // The collections are unmodifiable.
 enum Layout {
-    ONE_BROKER_GROUP(List.of("g1"), List.of("g1", "g1")),
-    REPLICATED_COORDINATOR(List.of("g1", "g2"), List.of("g2", "g1", "g2")),
-    REPLICATED_PARTICIPANT(List.of("g2", "g1", "g3"), List.of("g1", "g3", "g1"));
+    ONE_BROKER_GROUP(List.of("g1"), List.of("g1", "g1"), Set.of()),
+    REPLICATED_COORDINATOR(List.of("g1", "g2"), List.of("g2", "g1", "g2"), Set.of(1, 2, 3)),
+    REPLICATED_PARTICIPANT(List.of("g2", "g1", "g3"), List.of("g1", "g3", "g1"), Set.of(1, 2));
 
     /** All broker groups, the coordinator first. */
     final List<String> brokerGroups;
 
+    /** The IDs of the replicas that have {@code peer.plaintext}. */
+    final Set<Integer> plaintextReplicas;
+
     private final List<String> groupByPartition;
 
-    Layout(List<String> brokerGroups, List<String> groupByPartition) {
+    Layout(List<String> brokerGroups, List<String> groupByPartition, Set<Integer> plaintextReplicas) {
+        this.plaintextReplicas = plaintextReplicas;
         this.brokerGroups = brokerGroups;
         this.groupByPartition = groupByPartition;
     }

@@ -40,6 +40,9 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation("send with Argosy", 8, ACCEPTS_ALL_PROTOCOLS, ClientOperations::sendWithArgosy),
             new Operation("send with gRPC", 6, ACCEPTS_ALL_PROTOCOLS, ClientOperations::sendWithGrpc),
             new Operation("send with remoting", 6, ACCEPTS_ALL_PROTOCOLS, ClientOperations::sendWithRemoting),
+            new Operation(
+                    "send singly with remoting", 6, ACCEPTS_ALL_PROTOCOLS, ClientOperations::sendSinglyWithRemoting),
+            new Operation("send a large Kafka batch", 6, TOPIC_EXISTS, ClientOperations::sendLargeKafkaBatch),
             new Operation("import an export", 6, HAS_MESSAGES, ClientOperations::importAnExport),
             new Operation("open a transaction", 14, TOPIC_EXISTS, ClientOperations::openTransaction),
             new Operation(

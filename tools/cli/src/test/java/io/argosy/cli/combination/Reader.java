@@ -34,6 +34,8 @@ record Reader(String name, Check check) {
             ofTopic("Argosy pull consumer on a follower", FollowerReaders::pull),
             ofTopic("gRPC consumer", ClientReaders::receiveWithGrpc),
             ofTopic("remoting consumer", ClientReaders::pullWithRemoting),
+            ofTopic("remoting consumer on a follower", FollowerReaders::pullWithRemoting),
+            new Reader("plaintext peers", AdminReaders::plaintextPeers),
             ofTopic("committed offsets and lag", AdminReaders::offsetsAndLag),
             ofTopic(
                     "queue list",

@@ -16,6 +16,7 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RequestCode;
@@ -39,6 +40,11 @@ import java.util.stream.Stream;
  * seconds to start and to find a new topic.
  */
 final class RocketMqConnections implements AutoCloseable {
+
+    private static final int VERSION_4_9_8 = 409;
+
+    /** Above the numbers of the socket's other requests, and of the broker's. */
+    private static final int FIRST_SINGLE_SEND_OPAQUE = 1 << 30;
 
     private final String topic;
     private final ManagedChannel channel;
@@ -133,11 +139,7 @@ final class RocketMqConnections implements AutoCloseable {
     void sendWithRemoting(List<Entry> entries) throws IOException {
         ByteBuffer batch = ByteBuffer.allocate(256 * entries.size());
         for (Entry entry : entries) {
-            entry.id = topic + "-" + entry.queue + "-" + entry.offset;
-            Map<String, String> properties = new TreeMap<>(propertiesOf(entry));
-            properties.put("KEYS", requireNonNull(entry.content.key()));
-            properties.put("UNIQ_KEY", entry.id);
-            byte[] encoded = RemotingSocket.properties(properties).getBytes(ISO_8859_1);
+            byte[] encoded = assignIdAndEncodeProperties(entry).getBytes(ISO_8859_1);
             byte[] body = bodyOf(entry).toByteArray();
             batch.putInt(22 + body.length + encoded.length).putLong(0).putInt(0);
             batch.putInt(body.length).put(body).putShort((short) encoded.length).put(encoded);
@@ -148,14 +150,54 @@ final class RocketMqConnections implements AutoCloseable {
         assertThat(response.field("queueOffset")).as(response.remark()).isEqualTo("" + entries.get(0).offset);
     }
 
+    /** Sends each message in its own frame. All frames are written at once, so that the broker combines the sends. */
+    void sendSinglyWithRemoting(List<Entry> entries) throws IOException {
+        Map<Integer, Entry> unanswered = new TreeMap<>();
+        List<RemotingFrame> frames = new ArrayList<>();
+        for (Entry entry : entries) {
+            int opaque = FIRST_SINGLE_SEND_OPAQUE + frames.size();
+            var fields = RemotingSocket.sendRequestFields(
+                    topic,
+                    "queueId",
+                    "" + queues.indexOf(entry.queue),
+                    "properties",
+                    assignIdAndEncodeProperties(entry));
+            frames.add(new RemotingFrame(
+                    true, RemotingSocket.SEND_CODE, 0, VERSION_4_9_8, opaque, 0, "", fields, bodyOf(entry)));
+            unanswered.put(opaque, entry);
+        }
+        remoting.write(frames.toArray(RemotingFrame[]::new));
+        while (!unanswered.isEmpty()) {
+            var frame = remoting.nextFrame();
+            Entry entry = unanswered.remove(frame.opaque());
+            if (entry != null) {
+                assertThat(frame.field("queueOffset")).as(frame.remark()).isEqualTo("" + entry.offset);
+            }
+        }
+    }
+
+    private String assignIdAndEncodeProperties(Entry entry) {
+        entry.id = topic + "-" + entry.queue + "-" + entry.offset;
+        Map<String, String> properties = new TreeMap<>(propertiesOf(entry));
+        properties.put("KEYS", requireNonNull(entry.content.key()));
+        properties.put("UNIQ_KEY", entry.id);
+        return RemotingSocket.properties(properties);
+    }
+
     /** Pulls a few messages at a time, until the broker has no more. */
-    List<Row> pullWithRemoting(int queue, long from) throws IOException {
+    List<Row> pullWithRemoting(int queue, long from, int messagesPerPull) throws IOException {
         List<Row> rows = new ArrayList<>();
         for (long offset = from; ; ) {
             var response = call(
                     RequestCode.PULL,
                     queue,
-                    Map.of("consumerGroup", topic + "-remoting", "queueOffset", "" + offset, "maxMsgNums", "5"));
+                    Map.of(
+                            "consumerGroup",
+                            topic + "-remoting",
+                            "queueOffset",
+                            "" + offset,
+                            "maxMsgNums",
+                            "" + messagesPerPull));
             if (response.code() == RemotingResponseCode.NO_MESSAGE) {
                 return rows;
             }

@@ -1,5 +1,6 @@
 package io.argosy.cli.combination;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
@@ -23,6 +24,7 @@ import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.server.remoting.ProducerQueueList;
 import io.argosy.wire.testing.FakeIdentityProvider;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -236,6 +238,19 @@ final class Scenario implements AutoCloseable {
                 .stream()
                 .mapToLong(queue -> queue.deletedUnreadCount())
                 .sum();
+    }
+
+    /** Returns the value of the first metric whose name has this prefix. */
+    static double metric(Broker broker, String prefix) throws IOException {
+        try (var in =
+                URI.create("http://" + broker.opsAddress() + "/metrics").toURL().openStream()) {
+            String found = new String(in.readAllBytes(), UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith(prefix))
+                    .findFirst()
+                    .orElseThrow();
+            return Double.parseDouble(found.substring(found.lastIndexOf(' ') + 1));
+        }
     }
 
     boolean isBackupEnabled() {

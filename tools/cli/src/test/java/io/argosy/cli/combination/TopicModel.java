@@ -44,7 +44,10 @@ final class TopicModel {
 
         @Override
         public String toString() {
-            return queue + "/" + offset + " " + (key == null ? null : URLEncoder.encode(key, ISO_8859_1)) + "=" + value;
+            return queue + "/" + offset + " " + (key == null ? null : URLEncoder.encode(key, ISO_8859_1)) + "="
+                    + (value == null || value.length() <= 20
+                            ? value
+                            : value.substring(0, 20) + "(" + value.length() + " bytes)");
         }
     }
 
