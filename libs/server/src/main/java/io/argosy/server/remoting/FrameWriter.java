@@ -1,7 +1,12 @@
 package io.argosy.server.remoting;
 
+import com.google.protobuf.ByteString;
+import io.argosy.wire.grpc.ByteStringWriter;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufOutputStream;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -93,9 +98,20 @@ final class FrameWriter {
             PendingFrame pending = frames.get(next++);
             onWritten.add(pending.onWritten);
             buffer.writeBytes(pending.frame.encodePrefixAndHeader());
-            ByteBufOutput.append(pending.frame.body(), buffer);
+            append(pending.frame.body(), buffer);
         }
         var unused = channel.write(buffer).addListener(done -> onWritten.forEach(Runnable::run));
         return next;
+    }
+
+    private static void append(ByteString body, ByteBuf buffer) {
+        if (body.isEmpty()) {
+            return;
+        }
+        try {
+            ByteStringWriter.write(body, new ByteBufOutputStream(buffer.ensureWritable(body.size())));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // Cannot happen: the buffer is in memory.
+        }
     }
 }

@@ -8,7 +8,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /** Writes a {@link ByteString} to a trusted stream. {@link ByteString#writeTo} would first copy it into a new array. */
-final class ByteStringWriter extends ByteOutput {
+public final class ByteStringWriter extends ByteOutput {
 
     /** Small enough to stay in the processor's cache. */
     private static final ThreadLocal<byte[]> TRANSFER_BUFFER = ThreadLocal.withInitial(() -> new byte[16 << 10]);
@@ -20,7 +20,7 @@ final class ByteStringWriter extends ByteOutput {
     }
 
     /** @param target must neither modify nor keep the arrays that it is given */
-    static void write(ByteString bytes, OutputStream target) throws IOException {
+    public static void write(ByteString bytes, OutputStream target) throws IOException {
         UnsafeByteOperations.unsafeWriteTo(bytes, new ByteStringWriter(target));
     }
 
