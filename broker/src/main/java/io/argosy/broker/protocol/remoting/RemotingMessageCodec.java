@@ -31,6 +31,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
@@ -81,6 +83,9 @@ final class RemotingMessageCodec {
             RemotingProperties.DELAY_SECONDS,
             RemotingProperties.DELAY_MILLIS,
             RemotingProperties.DELIVER_MILLIS);
+
+    private static final Pattern IPV4_ADDRESS_PATTERN =
+            Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3}):(\\d{1,5})");
 
     private RemotingMessageCodec() {}
 
@@ -367,35 +372,15 @@ final class RemotingMessageCodec {
 
     /** Packs "IPv4:port" into 4 bytes of address and 4 of port. Returns 0 for other text, such as a host name. */
     private static long packIpv4AndPort(String host) {
-        long packed = 0;
-        int start = 0;
-        for (int part = 0; part < 4; part++) {
-            int end = host.indexOf(part < 3 ? '.' : ':', start);
-            int number = parseDigits(host, start, end, 3);
-            if (number < 0) {
-                return 0;
-            }
-            packed = packed << Byte.SIZE | (number & 0xff);
-            start = end + 1;
+        Matcher address = IPV4_ADDRESS_PATTERN.matcher(host);
+        if (!address.matches()) {
+            return 0;
         }
-        int port = parseDigits(host, start, host.length(), 5);
-        return port < 0 ? 0 : packed << Integer.SIZE | port;
-    }
-
-    /** Returns -1 unless the characters in [start, end) are one to {@code digitsMax} decimal digits. */
-    private static int parseDigits(String text, int start, int end, int digitsMax) {
-        if (end <= start || end - start > digitsMax) {
-            return -1;
+        long bytes = 0;
+        for (int part = 1; part <= 4; part++) {
+            bytes = bytes << Byte.SIZE | (Integer.parseInt(address.group(part)) & 0xff);
         }
-        int number = 0;
-        for (int i = start; i < end; i++) {
-            char digit = text.charAt(i);
-            if (digit < '0' || digit > '9') {
-                return -1;
-            }
-            number = 10 * number + digit - '0';
-        }
-        return number;
+        return bytes << Integer.SIZE | Integer.parseInt(address.group(5));
     }
 
     static boolean isRetryTopic(String topic) {
