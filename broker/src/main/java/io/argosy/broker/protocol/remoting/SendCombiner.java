@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the sends of one connection to the broker API, in order for each topic, and combines single sends into one call
@@ -100,7 +102,9 @@ final class SendCombiner {
     private long pendingBytes;
     private int sendsInFlight;
     private boolean startScheduled;
-    private boolean waitTimerRunning;
+
+    /** Ends the wait of the pending calls. It is cancelled with the last of them, so that later sends get a full wait. */
+    private @Nullable Future<?> waitTimer;
 
     SendCombiner(RemotingConnection connection, LongSupplier nanoClock) {
         this.connection = connection;
@@ -144,12 +148,8 @@ final class SendCombiner {
                 startScheduled = false;
                 startPendingCalls();
             });
-        } else if (!startScheduled && !waitTimerRunning) {
-            waitTimerRunning = true;
-            connection.schedule(WAIT_NANOS_MAX, () -> {
-                waitTimerRunning = false;
-                startPendingCalls();
-            });
+        } else if (!startScheduled && waitTimer == null) {
+            waitTimer = connection.scheduleCancellable(WAIT_NANOS_MAX, this::startPendingCalls);
         }
     }
 
@@ -161,6 +161,10 @@ final class SendCombiner {
         Send first = call.sends.get(0);
         int count = call.sends.size();
         pendingCalls.remove(first.fullTopic);
+        if (pendingCalls.isEmpty() && waitTimer != null) {
+            waitTimer.cancel(false);
+            waitTimer = null;
+        }
         pendingSends -= count;
         pendingBytes -= call.bytes;
         sendsInFlight += count;

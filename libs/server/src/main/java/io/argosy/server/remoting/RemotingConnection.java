@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -172,7 +173,11 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
     }
 
     public void schedule(long nanos, Runnable action) {
-        var unused = context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
+        var unused = scheduleCancellable(nanos, action);
+    }
+
+    public Future<?> scheduleCancellable(long nanos, Runnable action) {
+        return context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
