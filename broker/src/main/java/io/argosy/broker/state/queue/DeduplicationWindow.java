@@ -17,8 +17,13 @@ final class DeduplicationWindow {
     private static final int RECORDS_PER_CHUNK = 1 << CHUNK_BITS;
     private static final int HASH_TABLE_SIZE_MIN = 1 << 8;
 
-    /** A slot stores a record number plus one, as 0 means free. The mask keeps that sum from overflowing to 0. */
-    private static final int RECORD_NUMBER_MASK = 0x7fff_ffff;
+    /**
+     * A slot stores a record number in these low bits. The other bits are a fingerprint of the hash, so that a lookup
+     * rarely reads the record of another id, which would be a cache miss. A free slot is 0.
+     */
+    private static final int RECORD_NUMBER_BITS = 23;
+
+    private static final int RECORD_NUMBER_MASK = (1 << RECORD_NUMBER_BITS) - 1;
 
     private static final Chunk NO_CHUNK = new Chunk(0);
 
@@ -41,6 +46,10 @@ final class DeduplicationWindow {
     private long lastMatchOffset;
 
     DeduplicationWindow(long windowMillis, int messageIdsMax) {
+        // The other half of the record numbers leaves room for the ids that a log entry adds before the eviction.
+        if (messageIdsMax > RECORD_NUMBER_MASK / 2) {
+            throw new IllegalArgumentException("a window cannot hold " + messageIdsMax + " message ids");
+        }
         this.windowMillis = windowMillis;
         this.messageIdsMax = messageIdsMax;
     }
@@ -59,8 +68,12 @@ final class DeduplicationWindow {
     /** Looks up a 128-bit id hash. On a hit, {@link #lastMatchQueueId} and {@link #lastMatchOffset} locate the original. */
     boolean find(long high, long low) {
         int mask = hashTable.length - 1;
+        int fingerprint = fingerprintOf(low);
         for (int slot = (int) low & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
-            int record = hashTable[slot] - 1;
+            if ((hashTable[slot] & ~RECORD_NUMBER_MASK) != fingerprint) {
+                continue;
+            }
+            int record = hashTable[slot] & RECORD_NUMBER_MASK;
             Chunk chunk = chunkOf(record);
             int at = record & (RECORDS_PER_CHUNK - 1);
             if (chunk.hashLow[at] == low && chunk.hashHigh[at] == high) {
@@ -198,24 +211,29 @@ final class DeduplicationWindow {
 
     // The following methods manage the hash table, which uses linear probing and is at most half full.
 
+    /** Returns bits of the hash that do not select the slot. The result is never 0. */
+    private static int fingerprintOf(long low) {
+        return ((int) (low >>> Integer.SIZE) | Integer.MIN_VALUE) & ~RECORD_NUMBER_MASK;
+    }
+
     private void addToHashTable(int record, long low) {
         int mask = hashTable.length - 1;
         int slot = (int) low & mask;
         while (hashTable[slot] != 0) {
             slot = (slot + 1) & mask;
         }
-        hashTable[slot] = record + 1;
+        hashTable[slot] = fingerprintOf(low) | record;
     }
 
     /** Shifts later records back into the freed slot, so that linear probing still finds them. */
     private void removeFromHashTable(int record, long low) {
         int mask = hashTable.length - 1;
         int gap = (int) low & mask;
-        while (hashTable[gap] != record + 1) {
+        while (hashTable[gap] != (fingerprintOf(low) | record)) {
             gap = (gap + 1) & mask;
         }
         for (int slot = (gap + 1) & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
-            int other = hashTable[slot] - 1;
+            int other = hashTable[slot] & RECORD_NUMBER_MASK;
             int home = (int) chunkOf(other).hashLow[other & (RECORDS_PER_CHUNK - 1)] & mask;
             if (((slot - home) & mask) >= ((slot - gap) & mask)) {
                 hashTable[gap] = hashTable[slot];

@@ -90,6 +90,22 @@ class DeduplicationWindowTest {
     }
 
     @Test
+    void idsAreFoundAfterTheRecordNumbersWrapAround() {
+        DeduplicationWindow recent = new DeduplicationWindow(WINDOW_MILLIS, 3_000);
+        int count = (1 << 23) + 1_500;
+        for (int i = 0; i < count; i++) {
+            recent.add(i, BytesHash.mix(i), 1, i);
+            recent.finishLogEntry(0, 1, 1);
+        }
+
+        for (int i = count - 3_000; i < count; i++) {
+            assertThat(recent.find(i, BytesHash.mix(i))).isTrue();
+            assertThat(recent.lastMatchOffset()).isEqualTo(i);
+        }
+        assertThat(recent.find(count - 3_001, BytesHash.mix(count - 3_001))).isFalse();
+    }
+
+    @Test
     @LongRun
     void holdsAndExpiresMillionsOfIds() {
         DeduplicationWindow recent = new DeduplicationWindow(WINDOW_MILLIS, 1_000_000);
