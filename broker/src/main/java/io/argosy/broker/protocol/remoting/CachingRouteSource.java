@@ -5,13 +5,13 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * A route source that caches {@link #localBrokerGroups} for a few milliseconds. Every message ID that a remoting client gets
+ * A route source that caches {@link #localBrokerGroups} briefly. Every message ID that a remoting client gets
  * contains the leader's address, and every pull response suggests a replica. Looking these up each time would cost more than storing
  * the message. Thread-safe.
  */
 final class CachingRouteSource implements RouteSource {
 
-    static final long AGE_MILLIS_MAX = 10;
+    static final long AGE_MILLIS_MAX = 100;
 
     private record Cached(List<BrokerGroup> groups, long atMillis) {}
 

@@ -20,7 +20,7 @@ final class DedupSenderIdAllocator {
     private long currentSenderId;
 
     /** For the current sender ID. A hash collision is harmless: it only starts a new sender ID. */
-    private Set<Integer> sentMessageIdHashes = new HashSet<>();
+    private final Set<Integer> sentMessageIdHashes = new HashSet<>();
 
     /** The {@code first} sender ID is random, so that different broker processes use different IDs. */
     DedupSenderIdAllocator(long first) {
@@ -36,7 +36,7 @@ final class DedupSenderIdAllocator {
     synchronized long senderIdOf(List<String> messageIds) {
         if (sentMessageIdHashes.size() >= MESSAGE_IDS_PER_SENDER_MAX || hasSentAny(messageIds)) {
             currentSenderId = newId();
-            sentMessageIdHashes = new HashSet<>();
+            sentMessageIdHashes.clear();
         }
         messageIds.forEach(id -> sentMessageIdHashes.add(id.hashCode()));
         return currentSenderId;

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * A request or response of RocketMQ's remoting protocol.
@@ -61,7 +62,7 @@ public record RemotingFrame(
      * The full names of the header fields that compact send and reply requests abbreviate to one letter. Index 0 is the
      * field {@code a}, index 1 is {@code b}, and so on.
      */
-    private static final List<String> FULL_FIELD_NAMES_BY_DEAD_LETTER = List.of(
+    private static final List<String> FULL_FIELD_NAMES = List.of(
             "producerGroup",
             "topic",
             "defaultTopic",
@@ -77,6 +78,10 @@ public record RemotingFrame(
             "batch",
             "bname");
 
+    private static final String[] SHORT_FIELD_NAMES = IntStream.range(0, FULL_FIELD_NAMES.size())
+            .mapToObj(letter -> Character.toString('a' + letter))
+            .toArray(String[]::new);
+
     /**
      * Returns the header fields under their full names. Compact send and reply requests abbreviate each name to one
      * letter, and those names are expanded.
@@ -88,11 +93,7 @@ public record RemotingFrame(
         Map<String, String> named = new HashMap<>(FIELD_MAP_CAPACITY);
         fields.forEach((name, value) -> {
             int at = name.length() == 1 ? name.charAt(0) - 'a' : -1;
-            named.put(
-                    at >= 0 && at < FULL_FIELD_NAMES_BY_DEAD_LETTER.size()
-                            ? FULL_FIELD_NAMES_BY_DEAD_LETTER.get(at)
-                            : name,
-                    value);
+            named.put(at >= 0 && at < FULL_FIELD_NAMES.size() ? FULL_FIELD_NAMES.get(at) : name, value);
         });
         return named;
     }
@@ -198,10 +199,23 @@ public record RemotingFrame(
         int end = header.getInt() + header.position();
         Map<String, String> fields = new LinkedHashMap<>(FIELD_MAP_CAPACITY);
         while (header.position() < end) {
-            String name = readString(header, header.getShort());
+            String name = readName(header);
             fields.put(name, readString(header, header.getInt()));
         }
         return new RemotingFrame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
+    }
+
+    /** Every send has about 14 names of one letter, which share their strings. */
+    private static String readName(ByteBuffer in) {
+        int length = in.getShort();
+        if (length == 1 && in.hasRemaining()) {
+            int letter = in.get(in.position()) - 'a';
+            if (letter >= 0 && letter < SHORT_FIELD_NAMES.length) {
+                in.get();
+                return SHORT_FIELD_NAMES[letter];
+            }
+        }
+        return readString(in, length);
     }
 
     /**

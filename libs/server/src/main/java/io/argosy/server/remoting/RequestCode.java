@@ -91,7 +91,12 @@ public enum RequestCode {
     }
 
     public boolean matches(RemotingFrame frame) {
-        return BY_NUMBER.get(frame.code()) == this;
+        for (int number : numbers) {
+            if (number == frame.code()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns whether admin tools send this request. Its key is checked even while access control is off. */
@@ -101,8 +106,10 @@ public enum RequestCode {
 
     /** Returns whether the frame is one of the requests with which a producer sends messages or replies. */
     static boolean isSend(RemotingFrame frame) {
-        return of(frame)
-                .filter(code -> code.compareTo(SEND) >= 0 && code.compareTo(REPLY_SHORT) <= 0)
-                .isPresent();
+        return SEND_SHORT.matches(frame)
+                || SEND.matches(frame)
+                || SEND_BATCH.matches(frame)
+                || REPLY.matches(frame)
+                || REPLY_SHORT.matches(frame);
     }
 }
