@@ -118,6 +118,12 @@ final class BrokerComparisonRunner {
     /** The same, if the new workload runs other code, such as that of a consumer or for much smaller messages. */
     private static final WarmUpPolicy MEDIUM_WARM_UP = WarmUpPolicy.atLeast(45);
 
+    /**
+     * The unmeasured run before the first round. While the other systems warm up for minutes, an idle JVM returns its heap
+     * to the operating system, and its files leave the page cache.
+     */
+    private static final int RESUME_SECONDS = 15;
+
     /** Four clusters share the disk, so Kafka deletes its segments earlier. It deletes as many, of the same size. */
     private static final Workload TUNED_PRODUCER_TOOL =
             ComparisonClients.kafkaTools("producer-tool").withOption("retention", "segment");
@@ -549,6 +555,10 @@ final class BrokerComparisonRunner {
     private void warmUpAndMeasureProducing(ComparisonWorkload row, Candidate candidate, int round, double seconds)
             throws IOException, InterruptedException {
         warmUp(row, candidate);
+        if (round == 1 && candidate.warmUp.equals(fullWarmUp(candidate.name))) {
+            candidate.system.run(LoadWorkerRequest.produce(candidate.workload, 0, scaledSeconds(RESUME_SECONDS)));
+            candidate.system.awaitIdle();
+        }
         if (round > 0) {
             double leadIn = scaledSeconds(ComparisonClients.leadInSeconds(candidate.workload));
             var request = LoadWorkerRequest.produce(candidate.workload, leadIn, scaledSeconds(seconds));

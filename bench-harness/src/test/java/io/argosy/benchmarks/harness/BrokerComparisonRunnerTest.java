@@ -169,7 +169,8 @@ class BrokerComparisonRunnerTest {
     void warmUpKeepsAtMostOneSecondOfWorkInFlightAndRoundsUseTheFullLimit() throws Exception {
         run(Part.CONSUME_REMOTING);
 
-        assertThat(rocketmq.inFlightLimits).startsWith(16, 200, 200).endsWith(200, 1024, 1024, 1024, 1024, 1024);
+        // One unmeasured run precedes the five rounds.
+        assertThat(rocketmq.inFlightLimits).startsWith(16, 200, 200).endsWith(200, 1024, 1024, 1024, 1024, 1024, 1024);
     }
 
     @Test
