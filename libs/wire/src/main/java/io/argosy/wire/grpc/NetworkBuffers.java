@@ -32,7 +32,7 @@ public final class NetworkBuffers {
      * Netty's write buffer watermarks, raised for throughput. HTTP/2 passes at most the high watermark to the socket at
      * a time, and Netty's default is only 64 KiB.
      */
-    private static final WriteBufferWaterMark WRITE_BUFFER_WATER_MARKS = new WriteBufferWaterMark(256 << 10, 512 << 10);
+    static final WriteBufferWaterMark WRITE_BUFFER_WATER_MARKS = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
     private NetworkBuffers() {}
 
