@@ -15,6 +15,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslClientHelloHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
@@ -180,6 +181,8 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             while (pipeline.last() != channel.handler()) {
                 pipeline.removeLast();
             }
+            // These protocols have no flow control, so the watermarks are what stops a client that does not read.
+            channel.channel().config().setWriteBufferWaterMark(WriteBufferWaterMark.DEFAULT);
             ClientConnection connection = new ClientConnection(limits, null, () -> {});
             connection.onTransportReady(
                     channel.channel().remoteAddress(), channel.channel().localAddress());
