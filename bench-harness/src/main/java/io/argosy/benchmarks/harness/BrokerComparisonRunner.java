@@ -110,6 +110,7 @@ final class BrokerComparisonRunner {
     private static final long BACKLOG_MESSAGES = 1_000_000;
     private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
     private static final int WARM_UP_READS = 8;
+    private static final int CACHING_READS = 2;
     private static final int WARM_UP_IN_FLIGHT_MIN = 16;
 
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
@@ -346,6 +347,11 @@ final class BrokerComparisonRunner {
             if (round == 0) {
                 candidate.system.run(
                         LoadWorkerRequest.fillBacklog(backlog, (long) (TOOL_BACKLOG_MESSAGES * settings.scaleFactor)));
+            } else if (round == 1) {
+                // Another system's backlog has displaced a part of this one from the page cache.
+                for (int i = 0; i < CACHING_READS; i++) {
+                    candidate.system.run(LoadWorkerRequest.drainBacklog(backlog));
+                }
             }
             measureReading(row, candidate, backlog, round);
         });
