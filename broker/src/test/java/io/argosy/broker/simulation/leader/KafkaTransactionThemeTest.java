@@ -13,12 +13,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class KafkaTransactionThemeTest {
 
     /** The first AddPartitionsToTxn of a transaction reaches a deposed leader, which still sees the previous one as open. */
-    private static final long DEPOSED_LEADER_SEED = 916;
+    private static final long DEPOSED_LEADER_SEED = 1_344_916;
 
     @Test
     void historiesHaveDozensOfTransactionsAndEveryKindOfEvent() {
         Map<String, Long> totals = new TreeMap<>();
-        for (long seed : new long[] {84, DEPOSED_LEADER_SEED}) {
+        for (long seed : new long[] {20, DEPOSED_LEADER_SEED}) {
             ScriptResult result = ScriptResult.of(Script.of(seed));
 
             assertThat(result.violatedRule()).as(result::describe).isEmpty();

@@ -727,7 +727,7 @@ class PlantedBugDetectionTest {
                         "state/history/LocalHistory.java",
                         "directory.delete(name);",
                         "",
-                        5),
+                        179_205),
                 new Fault(
                         Rule.RETAINED,
                         "a lack of space deletes from a forever topic",
@@ -769,7 +769,7 @@ class PlantedBugDetectionTest {
                         "leader/retention/TopicBacklog.java",
                         "charges.isEmpty() ? 0 : unreadBytes",
                         "0",
-                        757),
+                        90_357),
                 new Fault(
                         Rule.SHARE_ENFORCED,
                         "dead letters do not count against the share of their origin",
@@ -986,7 +986,7 @@ class PlantedBugDetectionTest {
                         "leader/transaction/ProducerTransactionCoordinator.java",
                         "proposer.confirmLeadership()",
                         "java.util.concurrent.CompletableFuture.completedFuture(0L)",
-                        916),
+                        1_344_916),
                 new Fault(
                         Rule.PULLED,
                         "a pull leaves out a message after each answer",
