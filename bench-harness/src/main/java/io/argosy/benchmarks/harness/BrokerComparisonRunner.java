@@ -110,7 +110,6 @@ final class BrokerComparisonRunner {
     private static final long BACKLOG_MESSAGES = 1_000_000;
     private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
     private static final int WARM_UP_READS = 8;
-    private static final int CACHING_READS = 2;
     private static final int WARM_UP_IN_FLIGHT_MIN = 16;
 
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
@@ -119,11 +118,16 @@ final class BrokerComparisonRunner {
     /** The same, if the new workload runs other code, such as that of a consumer or for much smaller messages. */
     private static final WarmUpPolicy MEDIUM_WARM_UP = WarmUpPolicy.atLeast(45);
 
+    private static final int WARM_UP_ROUND = 0;
+
+    /** The number of a round that runs like a measured one, but has no result. */
+    private static final int UNRECORDED_ROUND = -1;
+
     /**
-     * The unmeasured run before the first round. While the other systems warm up for minutes, an idle JVM returns its heap
-     * to the operating system, and its files leave the page cache.
+     * How many such rounds directly precede a system's first round. While the other systems warm up for minutes, an idle
+     * JVM returns its heap to the operating system, and its files leave the page cache.
      */
-    private static final int RESUME_SECONDS = 15;
+    private static final int UNRECORDED_ROUNDS = 2;
 
     /** Four clusters share the disk, so Kafka deletes its segments earlier. It deletes as many, of the same size. */
     private static final Workload TUNED_PRODUCER_TOOL =
@@ -299,7 +303,7 @@ final class BrokerComparisonRunner {
     private void measureOnNewTopic(ComparisonWorkload row, List<Candidate> candidates)
             throws IOException, InterruptedException {
         runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
-            if (round == 0 && candidate.name.equals(KAFKA)) {
+            if (round == WARM_UP_ROUND && candidate.name.equals(KAFKA)) {
                 candidate.system.run(LoadWorkerRequest.deleteTopic(batched(KAFKA)));
             }
             warmUpAndMeasureProducing(row, candidate, round, 8);
@@ -317,7 +321,7 @@ final class BrokerComparisonRunner {
     private void measureProducerTool(ComparisonWorkload row, List<Candidate> candidates)
             throws IOException, InterruptedException {
         runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
-            if (round == 0) {
+            if (round == WARM_UP_ROUND) {
                 deleteEarlierTopic(candidate, batched(candidate.name));
             }
             warmUpAndMeasureProducing(row, candidate, round, 8);
@@ -344,14 +348,9 @@ final class BrokerComparisonRunner {
     private void measureConsumerTool(ComparisonWorkload row, Workload backlog)
             throws IOException, InterruptedException {
         runAndDeleteTopics(row, candidates(name -> backlog, ARGOSY, KAFKA), Candidate::workload, (candidate, round) -> {
-            if (round == 0) {
+            if (round == WARM_UP_ROUND) {
                 candidate.system.run(
                         LoadWorkerRequest.fillBacklog(backlog, (long) (TOOL_BACKLOG_MESSAGES * settings.scaleFactor)));
-            } else if (round == 1) {
-                // Another system's backlog has displaced a part of this one from the page cache.
-                for (int i = 0; i < CACHING_READS; i++) {
-                    candidate.system.run(LoadWorkerRequest.drainBacklog(backlog));
-                }
             }
             measureReading(row, candidate, backlog, round);
         });
@@ -361,7 +360,7 @@ final class BrokerComparisonRunner {
     private void measureReading(ComparisonWorkload row, Candidate candidate, Workload backlog, int round)
             throws IOException, InterruptedException {
         double warmUpReads = WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor / backlog.consumerGroups();
-        double reads = round > 0 ? 1 : warmUpReads;
+        double reads = round == WARM_UP_ROUND ? warmUpReads : 1;
         for (int i = 0; i < reads; i++) {
             measure(row, candidate, round, LoadWorkerRequest.drainBacklog(backlog));
         }
@@ -408,7 +407,7 @@ final class BrokerComparisonRunner {
             throws IOException, InterruptedException {
         Candidate batched = candidateWithBatchedWorkload(candidate.name);
         warmUp(row, batched);
-        if (round == 0) {
+        if (round == WARM_UP_ROUND) {
             candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
             candidate.system.awaitIdle();
         }
@@ -472,7 +471,7 @@ final class BrokerComparisonRunner {
                 WarmUpPolicy.atLeast(120),
                 candidates(name -> consumed, ARGOSY, ROCKETMQ, SYSTEM_ARGOSY_BASELINE));
         runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
-            if (round == 0) {
+            if (round == WARM_UP_ROUND) {
                 deleteEarlierTopic(candidate, sends);
             }
             warmUpAndMeasureProducing(row, candidate, round, 8);
@@ -501,7 +500,7 @@ final class BrokerComparisonRunner {
         runInterleaved(row, candidates, (candidate, round) -> {
             warmUp(row, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
             // These topics share a log. A run would wait while the messages of the others move to history files.
-            if (round == 0) {
+            if (round == WARM_UP_ROUND) {
                 candidate.system.run(LoadWorkerRequest.deleteTopic(batched(ARGOSY)));
             }
             candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
@@ -530,17 +529,22 @@ final class BrokerComparisonRunner {
         runRounds(row, candidates, settings.rounds, task);
     }
 
-    /** Runs the task for each candidate in turn, in every round. Round 0 is the warm-up and has no results. */
+    /** Runs the task for each candidate in turn, first as a warm-up and then in every round. */
     private void runRounds(ComparisonWorkload row, List<Candidate> candidates, int lastRound, Task task)
             throws IOException, InterruptedException {
         stopAllExcept(row, candidates);
         Map<String, Integer> failures = new HashMap<>();
-        for (int round = 0; round <= lastRound; round++) {
+        for (int round = WARM_UP_ROUND; round <= lastRound; round++) {
             for (Candidate candidate : candidates) {
                 if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
                     continue;
                 }
                 try {
+                    if (round == 1) {
+                        for (int i = 0; i < UNRECORDED_ROUNDS; i++) {
+                            task.run(candidate, UNRECORDED_ROUND);
+                        }
+                    }
                     task.run(candidate, round);
                 } catch (InterruptedException e) {
                     throw e;
@@ -561,11 +565,7 @@ final class BrokerComparisonRunner {
     private void warmUpAndMeasureProducing(ComparisonWorkload row, Candidate candidate, int round, double seconds)
             throws IOException, InterruptedException {
         warmUp(row, candidate);
-        if (round == 1 && candidate.warmUp.equals(fullWarmUp(candidate.name))) {
-            candidate.system.run(LoadWorkerRequest.produce(candidate.workload, 0, scaledSeconds(RESUME_SECONDS)));
-            candidate.system.awaitIdle();
-        }
-        if (round > 0) {
+        if (round != WARM_UP_ROUND) {
             double leadIn = scaledSeconds(ComparisonClients.leadInSeconds(candidate.workload));
             var request = LoadWorkerRequest.produce(candidate.workload, leadIn, scaledSeconds(seconds));
             measure(row, candidate, round, request);
@@ -579,7 +579,7 @@ final class BrokerComparisonRunner {
         metrics.put(
                 ComparisonMetricNames.SERVER_CPU_AFTER_RUN,
                 deferredSeconds * 1e6 / Objects.requireNonNull(metrics.get(ComparisonMetricNames.MESSAGES)));
-        if (round > 0) {
+        if (round > WARM_UP_ROUND) {
             recordInEachRow(Kind.ROUND, row, candidate.name, round, metrics, Map.of());
         }
     }

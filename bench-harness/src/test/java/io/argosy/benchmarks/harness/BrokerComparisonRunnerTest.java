@@ -169,8 +169,18 @@ class BrokerComparisonRunnerTest {
     void warmUpKeepsAtMostOneSecondOfWorkInFlightAndRoundsUseTheFullLimit() throws Exception {
         run(Part.CONSUME_REMOTING);
 
-        // One unmeasured run precedes the five rounds.
-        assertThat(rocketmq.inFlightLimits).startsWith(16, 200, 200).endsWith(200, 1024, 1024, 1024, 1024, 1024, 1024);
+        // Two unrecorded rounds precede the five others.
+        assertThat(rocketmq.inFlightLimits)
+                .startsWith(16, 200, 200)
+                .endsWith(200, 1024, 1024, 1024, 1024, 1024, 1024, 1024);
+    }
+
+    @Test
+    void everySystemRunsUnrecordedRoundsWhateverItsWarmUp() throws Exception {
+        run(Part.THROUGHPUT_1K, Part.KAFKA_PRODUCER);
+
+        assertThat(kafka.roundsOfLastTopic).isEqualTo(7);
+        assertThat(kafkaFsync.roundsOfLastTopic).isEqualTo(7);
     }
 
     @Test
@@ -390,6 +400,7 @@ class BrokerComparisonRunnerTest {
         private final List<Integer> inFlightLimits = new ArrayList<>();
         private boolean failing;
         private int requests;
+        private int roundsOfLastTopic;
         private double cpuFactorPerRequest = 1;
         private double rate = 200;
         private double transactionShare = 0.9;
@@ -416,6 +427,7 @@ class BrokerComparisonRunnerTest {
             recordedSteps.add(request.action().name());
             if (request.action() == LoadWorkerRequest.Action.PRODUCE) {
                 inFlightLimits.add(request.workload().inFlight());
+                roundsOfLastTopic = isWarmedUpFor(request.workload()) ? roundsOfLastTopic + 1 : 0;
             }
             if (request.action() == LoadWorkerRequest.Action.DELETE_TOPIC) {
                 topics.remove(request.workload().topic());
