@@ -53,11 +53,10 @@ final class FailoverTables {
         return tables.text.toString().strip() + "\n";
     }
 
-    /** Results without a mode are from earlier versions, which ran RocketMQ in DLedger mode. */
+    /** Results without a mode are from earlier versions, which ran RocketMQ in DLedger mode, and are omitted. */
     private void addRocketMq() {
         List<JsonNode> part = where(lines, "part", "rocketmq");
         if (part.stream().noneMatch(line -> line.path("mode").asText().equals("Controller"))) {
-            addPauses("rocketmq", translate("RocketMQ in its deprecated DLedger mode", "RocketMQ（已弃用的 DLedger 模式）"));
             return;
         }
         addPauses("rocketmq", translate("RocketMQ in Controller mode", "RocketMQ（Controller 模式）"));

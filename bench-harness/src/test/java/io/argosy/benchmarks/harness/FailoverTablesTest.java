@@ -30,11 +30,11 @@ class FailoverTablesTest {
     }
 
     @Test
-    void rocketMqIsLabelledWithTheModeThatWasMeasured(@TempDir Path directory) throws IOException {
+    void rocketMqIsShownOnlyInControllerMode(@TempDir Path directory) throws IOException {
         String earlier = "{'part':'rocketmq','commit':'a','failure':'KILL_LEADER'}\n";
         String later = "{'part':'rocketmq','commit':'b','mode':'Controller','failure':'KILL_LEADER'}\n";
 
-        assertThat(format(directory, earlier)).contains("DLedger mode").doesNotContain("Controller", "alone");
+        assertThat(format(directory, earlier)).doesNotContain("RocketMQ", "Leader killed");
         assertThat(format(directory, earlier + later))
                 .contains("RocketMQ in Controller mode", "Leader killed (1)", "acknowledges sends alone")
                 .doesNotContain("DLedger");
