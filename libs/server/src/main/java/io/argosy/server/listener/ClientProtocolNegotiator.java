@@ -15,7 +15,6 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
-import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslClientHelloHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
@@ -155,7 +154,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                 if (encrypted && nonGrpcProtocol.isPresent()) {
                     channel.pipeline().addAfter(channel.name(), null, new ClientHelloInspector(way));
                 } else {
-                    installNextHandler(channel, way.newHandler(grpcHandler));
+                    switchToGrpc(channel, way);
                 }
             }
         }
@@ -172,6 +171,11 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             return true;
         }
 
+        private void switchToGrpc(ChannelHandlerContext channel, ProtocolNegotiator negotiator) {
+            requireNonNull(frameSizeUpgrade).allowLargeWrites();
+            installNextHandler(channel, negotiator.newHandler(grpcHandler));
+        }
+
         /**
          * Switches the connection to the non-gRPC protocol: removes gRPC's Netty handlers, which
          * would wait for HTTP/2, and installs that protocol's handler.
@@ -181,8 +185,6 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             while (pipeline.last() != channel.handler()) {
                 pipeline.removeLast();
             }
-            // These protocols have no flow control, so the watermarks are what stops a client that does not read.
-            channel.channel().config().setWriteBufferWaterMark(WriteBufferWaterMark.DEFAULT);
             ClientConnection connection = new ClientConnection(limits, null, () -> {});
             connection.onTransportReady(
                     channel.channel().remoteAddress(), channel.channel().localAddress());
@@ -212,7 +214,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             @Override
             protected void onLookupComplete(ChannelHandlerContext channel, Future<Boolean> namesProtocols) {
                 if (Boolean.TRUE.equals(namesProtocols.getNow())) {
-                    installNextHandler(channel, grpcNegotiator.newHandler(grpcHandler));
+                    switchToGrpc(channel, grpcNegotiator);
                 } else {
                     ClientConnection connection = switchToNonGrpc(channel, Optional.empty());
                     SslHandler tls = serverTls.context().newHandler(channel.alloc());

@@ -45,14 +45,21 @@ public final class Http2FrameSizeUpgrade {
     }
 
     /**
-     * Prepares a connection for large writes, and so that large HTTP/2 frames can be enabled later. Must be called before
+     * Prepares a connection so that large HTTP/2 frames can be enabled later. Must be called before
      * the connection's first read, after which Netty no longer lets the sizing of read buffers be replaced.
      */
     public static Http2FrameSizeUpgrade prepareConnection(Channel channel, Http2ConnectionHandler http2) {
         Http2FrameSizeUpgrade frames = new Http2FrameSizeUpgrade(channel, http2);
         channel.config().setRecvByteBufAllocator(frames.new ReadSizes());
-        channel.config().setWriteBufferWaterMark(NetworkBuffers.WRITE_BUFFER_WATER_MARKS);
         return frames;
+    }
+
+    /**
+     * Lets the connection buffer large writes, once it is known to use gRPC. The other protocols have no flow control, so
+     * only Netty's default watermarks stop a client that does not read.
+     */
+    public void allowLargeWrites() {
+        channel.config().setWriteBufferWaterMark(NetworkBuffers.WRITE_BUFFER_WATER_MARKS);
     }
 
     /**

@@ -127,6 +127,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         @Override
         public void handlerAdded(ChannelHandlerContext channel) {
             frameSizeUpgrade = Http2FrameSizeUpgrade.prepareConnection(channel.channel(), grpcHandler);
+            frameSizeUpgrade.allowLargeWrites();
             channel.pipeline().addFirst(connectionGuard);
         }
 
