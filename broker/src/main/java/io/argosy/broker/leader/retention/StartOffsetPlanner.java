@@ -221,7 +221,7 @@ record StartOffsetPlanner(QueueIndex queues) {
             HistoryExtent extent = located.extent();
             long to = Math.min(toOffset, extent.endOffset());
             if (from < to) {
-                long bytes = extent.fileBytesFrom(from) - extent.fileBytesFrom(to);
+                long bytes = extent.fileBytesBetween(from, to);
                 spans.add(new Span(topicId, queueId, true, new Point(from, 0), new Point(to, bytes)));
                 from = to;
             }

@@ -88,7 +88,7 @@ record TruncationHandler(AdminDependencies dependencies, InstantSource clock) {
         if (queues().hasGaps(topicId)) {
             for (HistoryTable.Located located : queues().history().extentsFrom(topicId, range.queueId, range.from)) {
                 HistoryExtent extent = located.extent();
-                bytes += extent.fileBytesFrom(range.from) - extent.fileBytesFrom(range.to);
+                bytes += extent.fileBytesBetween(range.from, range.to);
                 firstInLog = Math.max(firstInLog, extent.endOffset());
             }
         }

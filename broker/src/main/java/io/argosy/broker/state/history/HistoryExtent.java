@@ -45,6 +45,11 @@ public record HistoryExtent(
         return fileBytes - (long) (fractionBelow(offset) * fileBytes);
     }
 
+    /** Like {@link #fileBytesFrom}, for the messages before {@code to}. */
+    public long fileBytesBetween(long from, long to) {
+        return fileBytesFrom(from) - fileBytesFrom(to);
+    }
+
     ByteBuffer writeTo(ByteBuffer out) {
         return out.putInt(topicId)
                 .putInt(queueId)

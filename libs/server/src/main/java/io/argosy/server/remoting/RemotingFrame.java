@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
  * A request or response of RocketMQ's remoting protocol.
@@ -77,10 +76,6 @@ public record RemotingFrame(
             "maxReconsumeTimes",
             "batch",
             "bname");
-
-    private static final String[] SHORT_FIELD_NAMES = IntStream.range(0, FULL_FIELD_NAMES.size())
-            .mapToObj(letter -> Character.toString('a' + letter))
-            .toArray(String[]::new);
 
     /**
      * Returns the header fields under their full names. Compact send and reply requests abbreviate each name to one
@@ -199,23 +194,10 @@ public record RemotingFrame(
         int end = header.getInt() + header.position();
         Map<String, String> fields = new LinkedHashMap<>(FIELD_MAP_CAPACITY);
         while (header.position() < end) {
-            String name = readName(header);
+            String name = readString(header, header.getShort());
             fields.put(name, readString(header, header.getInt()));
         }
         return new RemotingFrame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
-    }
-
-    /** Every send has about 14 names of one letter, which share their strings. */
-    private static String readName(ByteBuffer in) {
-        int length = in.getShort();
-        if (length == 1 && in.hasRemaining()) {
-            int letter = in.get(in.position()) - 'a';
-            if (letter >= 0 && letter < SHORT_FIELD_NAMES.length) {
-                in.get();
-                return SHORT_FIELD_NAMES[letter];
-            }
-        }
-        return readString(in, length);
     }
 
     /**

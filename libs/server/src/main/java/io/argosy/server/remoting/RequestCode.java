@@ -91,12 +91,7 @@ public enum RequestCode {
     }
 
     public boolean matches(RemotingFrame frame) {
-        for (int number : numbers) {
-            if (number == frame.code()) {
-                return true;
-            }
-        }
-        return false;
+        return BY_NUMBER.get(frame.code()) == this;
     }
 
     /** Returns whether admin tools send this request. Its key is checked even while access control is off. */
