@@ -39,7 +39,10 @@ require_own_directory() {
 
 # wipe_cluster DIR: stops and deletes the cluster that an earlier run left in DIR, if any.
 wipe_cluster() {
-  [ ! -d "$1/g2" ] || wipe_cluster "$1/g2" # The second broker group of a run that has two.
+  local group
+  for group in "$1"/g[2-9]; do # The further broker groups of a run that has several.
+    [ ! -d "$group" ] || wipe_cluster "$group"
+  done
   [ -f "$1/cluster.env" ] || return 0
   "$scripts/cluster.sh" stop --dir "$1" >/dev/null
   "$scripts/cluster.sh" wipe --dir "$1" >/dev/null
@@ -97,6 +100,9 @@ stop_own_cluster() {
     kill -KILL -- "-$own_process" 2>/dev/null || true
     echo "interrupted: all processes of this run were stopped, and there is no result" >&2
   fi
-  [ ! -f "$own_dir/g2/cluster.env" ] || "$scripts/cluster.sh" stop --dir "$own_dir/g2" >/dev/null
+  local group
+  for group in "$own_dir"/g[2-9]; do
+    [ ! -f "$group/cluster.env" ] || "$scripts/cluster.sh" stop --dir "$group" >/dev/null
+  done
   [ ! -f "$own_dir/cluster.env" ] || "$scripts/cluster.sh" stop --dir "$own_dir" --base-port "$own_base_port" >/dev/null
 }

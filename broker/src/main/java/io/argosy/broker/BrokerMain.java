@@ -9,6 +9,7 @@ import io.argosy.server.config.ConfigException;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.SecretFileChecker;
+import io.argosy.server.config.ServerArguments;
 import io.argosy.server.process.ServerLauncher;
 import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -101,6 +103,18 @@ public final class BrokerMain {
                 }
             };
         });
+    }
+
+    /**
+     * Returns the configuration of a broker that is started with these keys and values, and with no file or environment.
+     *
+     * @throws ConfigException if a key or value is invalid
+     */
+    public static BrokerConfig configOf(Map<String, String> settings) {
+        List<String> flags = settings.entrySet().stream()
+                .map(setting -> "--" + setting.getKey() + "=" + setting.getValue())
+                .toList();
+        return BrokerConfigKeys.configOf(ServerArguments.parse(flags).load(BrokerConfigKeys.ALL, Map.of()));
     }
 
     /** Returns warnings for certificates that do not match this replica's advertised addresses. */

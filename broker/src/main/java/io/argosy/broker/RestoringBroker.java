@@ -11,6 +11,7 @@ import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,13 +44,19 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
      */
     public static RestoringBroker<Broker> start(
             BrokerConfig config, RestoreConfig restore, FatalErrorHandler fatalErrors) {
+        return start(config, restore, Duration.ZERO, fatalErrors);
+    }
+
+    /** Starts a restore and a broker whose wall clock runs ahead of real time by {@code passed}, for tests. */
+    public static RestoringBroker<Broker> start(
+            BrokerConfig config, RestoreConfig restore, Duration passed, FatalErrorHandler fatalErrors) {
         return start(
                 config,
                 restore,
                 new FileSystemDisk(),
-                InstantSource.system(),
+                InstantSource.offset(InstantSource.system(), passed),
                 fatalErrors,
-                () -> Broker.start(config, fatalErrors));
+                () -> Broker.start(config, passed, fatalErrors));
     }
 
     static <B extends AutoCloseable> RestoringBroker<B> start(

@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import io.argosy.embedded.topology.Topology;
 import java.nio.file.Path;
 import java.util.Map;
 import picocli.CommandLine.Option;
@@ -25,6 +26,11 @@ public final class TestClusterOptions {
     /** Returns a cluster of three replicas, not yet started. */
     public ProcessCluster cluster(Map<String, String> environment) {
         return cluster(REPLICAS, environment);
+    }
+
+    /** Returns a cluster of several broker groups, not yet started. */
+    public ProcessRunner runner(Topology topology, Map<String, String> environment) {
+        return new ProcessRunner(topology, home, folder, basePort, environment);
     }
 
     /** Returns a cluster of the given size, not yet started. */

@@ -7,6 +7,7 @@ import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ProcessCluster.ScriptResult;
+import io.argosy.chaos.ProcessRunner;
 import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.ScenarioReport;
@@ -16,6 +17,7 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.Transaction;
+import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -103,8 +105,8 @@ public final class GroupsRun implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Map<String, String> environment = Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-        try (ProcessCluster first = clusterOptions.cluster(1, environment);
-                ProcessCluster second = first.additionalGroup(GROUP_NAMES.get(1))) {
+        try (ProcessRunner runner = clusterOptions.runner(Topology.ofReplicas(1, 1), environment)) {
+            ProcessCluster first = runner.firstGroup();
             Path directory = Files.createDirectories(first.directory().toAbsolutePath());
             RunDirectoryCleaner.delete(directory.resolve("report.html"));
             RunDirectoryCleaner.delete(directory.resolve("result.json"));
@@ -113,10 +115,9 @@ public final class GroupsRun implements Callable<Integer> {
                     "S15, two broker groups: one is killed entirely, one is drained and removed%nseed %d, %d messages/s of each client%n",
                     seed,
                     rate);
-            first.start();
-            second.runScript("start", "--nodes", "1", "--group", GROUP_NAMES.get(1), "--join", directory.toString());
+            runner.createGroups();
             first.runCli("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
-            return reportVerdict(run(List.of(first, second), directory), directory) ? 0 : 1;
+            return reportVerdict(run(GROUP_NAMES.stream().map(runner::group).toList(), directory), directory) ? 0 : 1;
         }
     }
 

@@ -2,9 +2,11 @@ package io.argosy.chaos.order;
 
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.ProcessRunner;
 import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.ScenarioReport;
 import io.argosy.chaos.TestClusterOptions;
+import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -53,18 +55,18 @@ public final class KeyOrderRun implements Callable<Integer> {
             return 2;
         }
         report.print("S18, an ordered topic on two broker groups; seed " + seed);
-        try (ProcessCluster first = clusterOptions.cluster(Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
-                ProcessCluster second = first.additionalGroup("g2")) {
+        Map<String, String> environment = Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        try (ProcessRunner runner = clusterOptions.runner(Topology.ofReplicas(3, 1), environment)) {
+            ProcessCluster first = runner.firstGroup();
             Path directory = first.directory();
-            first.start();
-            second.runScript("start", "--nodes", "1", "--group", "g2", "--join", directory.toString());
+            runner.createGroups();
             try (KeyOrderWorkload load = new KeyOrderWorkload(clusterOptions.home(), first, checker)) {
                 load.run("updateTopic");
                 load.run("consume", "live");
                 load.run("consume", "live");
                 load.run("send", Integer.toString(rate));
                 load.awaitSends("g1", "g2");
-                injectFaults(first, second, load);
+                injectFaults(first, runner.group("g2"), load);
                 load.run("stop");
                 // Only a consumer that lags reliably receives a moved key out of order.
                 load.run("consume", "late");

@@ -10,10 +10,8 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
-import io.argosy.embedded.DevPorts;
-import io.argosy.embedded.PortBlockReservation;
-import io.argosy.namesrv.Namesrv;
-import io.argosy.server.config.HostPort;
+import io.argosy.embedded.topology.InJvmRunner;
+import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,48 +36,45 @@ abstract class GrowingCluster {
 
     final Map<String, Broker> brokers = new TreeMap<>();
     private final Map<String, String> endpoints = new TreeMap<>();
-    private final PortBlockReservation reservation = PortBlockReservation.take(2);
-    private final DevPorts ports = reservation.ports().alone();
     Path secretFile = Path.of("");
-    private Namesrv namesrv;
+    private InJvmRunner runner;
 
     @BeforeAll
     void start(@TempDir Path temporary) throws Exception {
         directory = temporary;
         secretFile = StandaloneNameServer.secretFile(directory);
-        namesrv = StandaloneNameServer.start(ports, secretFile);
+        Topology topology = Topology.ofReplicas(1, 1, 1, 1, 1, 1);
+        for (String group : topology.groupNames()) {
+            topology = topology.withGroupSetting(
+                    group, "dataDir", directory.resolve(group).toString());
+        }
+        runner = new InJvmRunner(topology, directory, secretFile, (exitCode, cause) -> {
+            throw new AssertionError("a replica failed", cause);
+        });
+        runner.configure(config -> config.withRaft(raftConfig()));
         start(1);
         start(2);
         awaitAllLeaders();
     }
 
-    /** Starts a new broker group, or restarts one that was killed. */
+    /** Starts a new broker group, up to g6, or restarts one that was killed. */
     final void start(int number) throws Exception {
         String group = "g" + number;
-        var addresses = ports.ofGroup(number).addresses();
-        BrokerConfig config = BrokerConfig.forEmbeddedBroker(
-                        1,
-                        addresses,
-                        new HostPort("127.0.0.1", 0),
-                        directory.resolve(group),
-                        secretFile,
-                        List.of(namesrv.registrationAddress()))
-                .withRaft(raftConfig());
-        Broker broker = TestClusters.startBroker(config.withGroup(group));
-        brokers.put(group, broker);
-        if (endpoints.put(group, broker.clientAddress().toString()) == null) {
-            broker.node().bootstrap().join();
+        if (endpoints.put(group, runner.clientAddress(group, 1).toString()) == null) {
+            runner.createGroup(group);
+        } else {
+            runner.start(group, 1);
         }
+        brokers.put(group, runner.broker(group, 1));
     }
 
     /** The name server forgets the broker groups that are down. */
     final void restartNameServer() throws Exception {
-        namesrv.close();
-        namesrv = StandaloneNameServer.start(ports, secretFile);
+        runner.restartNameServer();
     }
 
     final String nameServerAddress() {
-        return namesrv.clientAddress().toString();
+        return runner.endpoints();
     }
 
     BrokerConfig.Raft raftConfig() {
@@ -88,7 +83,7 @@ abstract class GrowingCluster {
 
     /** Waits until each broker group knows the leaders of all broker groups. */
     final void awaitAllLeaders() {
-        TestClusters.awaitReady(brokers.values(), namesrv);
+        TestClusters.awaitReady(brokers.values(), runner.nameServer());
         brokers.keySet().forEach(this::awaitLeadersKnownTo);
     }
 
@@ -114,15 +109,14 @@ abstract class GrowingCluster {
 
     /** Kills a broker group, and waits until the broker group {@code witness} has noticed. */
     final void kill(String group, String witness) {
-        requireNonNull(brokers.remove(group)).kill();
+        requireNonNull(brokers.remove(group));
+        runner.killGroup(group);
         awaitLeadersKnownTo(witness);
     }
 
     @AfterAll
     void stop() {
-        brokers.values().forEach(Broker::close);
-        namesrv.close();
-        reservation.close();
+        runner.close();
     }
 
     /** @param group the broker group whose replica is the endpoint */
@@ -145,9 +139,7 @@ abstract class GrowingCluster {
 
     /** Uses the name server as the endpoint, because the command waits for the route, which brokers learn later. */
     final JsonNode createTopic(String arguments) throws IOException {
-        return Run.of(
-                        "topic create " + arguments + " -o json -e " + namesrv.clientAddress(),
-                        "--secret-file=" + secretFile)
+        return Run.of("topic create " + arguments + " -o json -e " + runner.endpoints(), "--secret-file=" + secretFile)
                 .assertSucceeded()
                 .json();
     }

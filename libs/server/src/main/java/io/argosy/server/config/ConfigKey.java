@@ -46,7 +46,8 @@ public record ConfigKey<T>(
         return envVariable(name);
     }
 
-    static String envVariable(String name) {
+    /** Returns the environment variable of the key with this name. */
+    public static String envVariable(String name) {
         return ConfigSources.ENV_PREFIX
                 + CAMEL_CASE_BOUNDARY
                         .matcher(name)

@@ -2,14 +2,11 @@ package io.argosy.cli.backup;
 
 import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
-import io.argosy.broker.BrokerInternals;
-import io.argosy.broker.RestoringBroker;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.cli.Run;
@@ -18,11 +15,9 @@ import io.argosy.cli.TestClusters;
 import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Producer;
-import io.argosy.embedded.DevPorts;
-import io.argosy.embedded.PortBlockReservation;
-import io.argosy.namesrv.Namesrv;
+import io.argosy.embedded.topology.InJvmRunner;
+import io.argosy.embedded.topology.Topology;
 import io.argosy.raft.RaftConfig;
-import io.argosy.server.config.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,20 +26,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A name server and broker groups in this JVM that write to, or are restored from, a backup directory. Broker group g1
- * has three replicas by default, and g2, if there is one, has a single replica.
+ * A {@link Topology} in this JVM that writes to, or is restored from, a backup directory. By default, broker group g1 has
+ * three replicas, and each other one has a single replica.
  */
 public final class Site implements AutoCloseable {
 
@@ -56,18 +50,12 @@ public final class Site implements AutoCloseable {
 
     private final Path backupDir;
     private final Path secretFile;
-    private final PortBlockReservation ports;
-    private final Namesrv namesrv;
-    private final Map<Id, BrokerConfig> configs = new LinkedHashMap<>();
-    private final Map<Id, Broker> brokers = new LinkedHashMap<>();
-    private final Map<Id, RestoringBroker<Broker>> restoringBrokers = new LinkedHashMap<>();
+    private final InJvmRunner runner;
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private boolean salvageEnabled;
-    private volatile Duration skippedTime = Duration.ZERO;
 
-    /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
     public Site(Path root, String name, int groups) throws Exception {
-        this(root, name, groups, UnaryOperator.identity());
+        this(root, name, topologyOf(3, groups));
     }
 
     static Site withOneReplica(Path root, String name) throws Exception {
@@ -75,35 +63,38 @@ public final class Site implements AutoCloseable {
     }
 
     static Site withOneReplica(Path root, String name, int groups) throws Exception {
-        return new Site(root, name, groups, DevPorts::alone);
+        return new Site(root, name, topologyOf(1, groups));
     }
 
-    private Site(Path root, String name, int groups, UnaryOperator<DevPorts> shape) throws Exception {
+    private static Topology topologyOf(int replicasOfFirstGroup, int groups) {
+        int[] replicaCounts = new int[groups];
+        Arrays.fill(replicaCounts, 1);
+        replicaCounts[0] = replicasOfFirstGroup;
+        return Topology.ofReplicas(replicaCounts);
+    }
+
+    /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
+    public Site(Path root, String name, Topology topology) throws Exception {
         backupDir = Files.createDirectories(root.resolve("backup"));
         secretFile = Files.exists(root.resolve("cluster.secret"))
                 ? root.resolve("cluster.secret")
                 : StandaloneNameServer.secretFile(root);
-        ports = PortBlockReservation.take(groups);
-        namesrv = StandaloneNameServer.start(ports.ports(), secretFile);
-        for (int group = 1; group <= groups; group++) {
-            DevPorts own = shape.apply(ports.ports()).ofGroup(group);
-            for (int replica : own.addresses().keySet()) {
-                Id id = new Id("g" + group, replica);
-                configs.put(id, config(id, own, root.resolve(name).resolve(id.group + "-" + replica)));
-            }
-        }
+        runner = new InJvmRunner(
+                topology.withBackup(backupDir)
+                        .withSetting("backup.interval", "100ms")
+                        .withSetting("backup.checkpointInterval", "2s"),
+                root.resolve(name),
+                secretFile,
+                (code, cause) -> failures.add(cause));
+        // The keys would cap the segments of such a small storage at 768 KiB.
+        runner.configure(config -> config.withRaft(new BrokerConfig.Raft(
+                TestClusters.timing(config.replicas().size()),
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 24 << 20))));
     }
 
-    private BrokerConfig config(Id id, DevPorts own, Path directory) {
-        HostPort ops = new HostPort("127.0.0.1", own.replicas().get(id.replica - 1) + 3);
-        return BrokerConfig.forEmbeddedBroker(
-                        id.replica, own.addresses(), ops, directory, secretFile, List.of(namesrv.registrationAddress()))
-                .withGroup(id.group)
-                .withBackup(BackupConfig.toDirectory(backupDir, Duration.ofMillis(100), Duration.ofSeconds(2)))
-                .withRaft(new BrokerConfig.Raft(
-                        TestClusters.timing(own.addresses().size()),
-                        RaftConfig.ReplicationLimits.DEFAULT,
-                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 24 << 20)));
+    public InJvmRunner runner() {
+        return runner;
     }
 
     /** Makes the replicas that start from now on use another store than the backup directory. */
@@ -113,19 +104,18 @@ public final class Site implements AutoCloseable {
 
     /** Changes the configuration of the replicas that start from now on. */
     public Site configure(UnaryOperator<BrokerConfig> change) {
-        configs.replaceAll((id, config) -> change.apply(config));
+        runner.configure(change);
         return this;
     }
 
     /** Advances the wall clock of all replicas, including those that start later. */
     public void advanceTime(Duration time) {
-        skippedTime = skippedTime.plus(time);
-        replicaIds().forEach(id -> runningBroker(id).ifPresent(broker -> broker.advanceTime(time)));
+        runner.advanceTime(time);
     }
 
     /** Returns the wall clock of the replicas. */
     public InstantSource clock() {
-        return () -> InstantSource.system().instant().plus(skippedTime);
+        return runner.clock();
     }
 
     /** Sets restore.salvage on the replicas that start from now on. */
@@ -135,11 +125,13 @@ public final class Site implements AutoCloseable {
     }
 
     public BrokerConfig config(Id id) {
-        return Optional.ofNullable(configs.get(id)).orElseThrow();
+        return runner.config(id.group, id.replica);
     }
 
     List<Id> replicaIds() {
-        return List.copyOf(configs.keySet());
+        return runner.topology().groups().stream()
+                .flatMap(group -> group.replicas().stream().map(replica -> new Id(group.name(), replica)))
+                .toList();
     }
 
     public Path backupDir() {
@@ -151,12 +143,7 @@ public final class Site implements AutoCloseable {
     }
 
     public Site createGroups() {
-        replicaIds().forEach(this::start);
-        replicaIds().stream()
-                .filter(id -> id.replica == 1)
-                .forEach(id -> await().ignoreExceptionsInstanceOf(CompletionException.class)
-                        .until(() -> broker(id).node().bootstrap().join() != null));
-        awaitReady();
+        runner.createGroups();
         return this;
     }
 
@@ -170,14 +157,13 @@ public final class Site implements AutoCloseable {
 
     /** Starts a replica without the restore keys. */
     public void start(Id id) {
-        brokers.put(id, Broker.start(config(id), skippedTime, (code, cause) -> failures.add(cause)));
+        runner.start(id.group, id.replica);
     }
 
     /** Starts a replica with the restore keys; without a time, as a standby. */
     void restore(Id id, Optional<Instant> to) {
         var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty(), salvageEnabled);
-        restoringBrokers.put(
-                id, BrokerInternals.restore(config(id), restore, skippedTime, (code, cause) -> failures.add(cause)));
+        runner.restore(id.group, id.replica, restore);
     }
 
     public Site restoreAll(Optional<Instant> to) {
@@ -186,33 +172,20 @@ public final class Site implements AutoCloseable {
     }
 
     Optional<Broker> runningBroker(Id id) {
-        return Optional.ofNullable(brokers.get(id))
-                .or(() -> Optional.ofNullable(restoringBrokers.get(id)).flatMap(RestoringBroker::broker));
+        return runner.findBroker(id.group, id.replica);
     }
 
     public Broker broker(Id id) {
-        return runningBroker(id).orElseThrow();
+        return runner.broker(id.group, id.replica);
     }
 
     public Id leader() {
-        return await().pollInSameThread()
-                .pollDelay(Duration.ZERO)
-                .until(
-                        () -> replicaIds().stream()
-                                .filter(id -> id.group.equals("g1"))
-                                .filter(id -> runningBroker(id)
-                                        .filter(broker -> broker.node().status().isLeader())
-                                        .isPresent())
-                                .findFirst(),
-                        Optional::isPresent)
-                .orElseThrow();
+        return firstGroupReplica(runner.leader("g1"));
     }
 
     /** Stops a broker like a crash, or a replica that is still being restored like a shutdown. */
     public void stop(Id id) {
-        runningBroker(id).ifPresent(Broker::kill);
-        brokers.remove(id);
-        Optional.ofNullable(restoringBrokers.remove(id)).ifPresent(RestoringBroker::close);
+        runner.kill(id.group, id.replica);
     }
 
     void stopAll() {
@@ -238,13 +211,7 @@ public final class Site implements AutoCloseable {
 
     /** Waits until all started replicas run as brokers, and clients can use them. */
     public void awaitReady() {
-        await().until(() -> restoringBrokers.keySet().stream()
-                .allMatch(id -> runningBroker(id).isPresent()));
-        replicaIds().stream()
-                .filter(id -> runningBroker(id).isPresent())
-                .collect(Collectors.groupingBy(Id::group, Collectors.mapping(this::broker, Collectors.toList())))
-                .values()
-                .forEach(group -> TestClusters.awaitReady(group, namesrv));
+        runner.awaitReady();
     }
 
     /** Waits until the backup has everything that is committed now. */
@@ -289,7 +256,7 @@ public final class Site implements AutoCloseable {
             restoreStatuses().forEach(rows::add);
             rows.removeIf(row -> row.get("state").asText().equals("unreachable"));
             assertThat(rows)
-                    .hasSize(restoringBrokers.size())
+                    .hasSize(runner.restoreCount())
                     .allMatch(row -> row.get("state").asText().equals(state));
         });
         return rows;
@@ -299,7 +266,7 @@ public final class Site implements AutoCloseable {
     String adminAddresses() {
         Map<String, String> first = new LinkedHashMap<>();
         replicaIds().stream()
-                .filter(id -> restoringBrokers.containsKey(id) || brokers.containsKey(id))
+                .filter(id -> runner.isStarted(id.group, id.replica))
                 .forEach(id ->
                         first.putIfAbsent(id.group, config(id).listen().admin().toString()));
         return String.join(",", first.values());
@@ -330,7 +297,7 @@ public final class Site implements AutoCloseable {
     }
 
     public String endpoints() {
-        return namesrv.clientAddress().toString();
+        return runner.endpoints();
     }
 
     public ArgosyClient client() {
@@ -354,8 +321,7 @@ public final class Site implements AutoCloseable {
     public void close() {
         List<Throwable> whileRunning = List.copyOf(failures);
         stopAll();
-        namesrv.close();
-        ports.close();
+        runner.close();
         assertThat(whileRunning).as("fatal errors of replicas").isEmpty();
     }
 }
