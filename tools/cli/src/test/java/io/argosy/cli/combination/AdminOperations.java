@@ -74,7 +74,7 @@ final class AdminOperations {
         var offsets =
                 List.of(new DeleteBefore.StartOffset(scenario.topicId(host), scenario.layout.queueIdOf(queue), offset));
         BrokerInternals.commit(leader, new DeleteBefore(scenario.stepMillis, offsets, DeleteBefore.Cause.SPACE));
-        awaitApplied(scenario, host, leader.node().readIndex().join());
+        scenario.awaitApplied(host, leader.node().readIndex().join());
         expectedLosses.forEach((group, loss) ->
                 assertThat(scenario.lossOf(host, group)).as("loss of %s", group).isEqualTo(loss));
         if (offset > start) {
@@ -99,10 +99,8 @@ final class AdminOperations {
         for (String host : hosts) {
             runRetentionUntil(scenario, host, () -> true);
             // A follower serves pull consumers the replaced values until it has applied the pass.
-            awaitApplied(
-                    scenario,
-                    host,
-                    stateOf(scenario.leader(host)).history().manifest().lastCommandIndex());
+            scenario.awaitApplied(
+                    host, stateOf(scenario.leader(host)).history().manifest().lastCommandIndex());
         }
         return removesTombstones ? "and remove tombstones" : "";
     }
@@ -125,12 +123,6 @@ final class AdminOperations {
                                     < queues.firstOffsetFromLogIndex(
                                             topicId, hosted.indexOf(entry.queue), progress.cleanIndex() + 1));
         });
-    }
-
-    private static void awaitApplied(Scenario scenario, String group, long index) {
-        await().until(() -> Layout.replicasOf(group).stream()
-                .allMatch(
-                        replica -> scenario.site.broker(replica).node().status().appliedIndex() >= index));
     }
 
     private static void setCompaction(Scenario scenario, long lagMillis, long deleteRetentionMillis) {
@@ -192,33 +184,35 @@ final class AdminOperations {
     }
 
     static String changeLeader(Scenario scenario, RandomGenerator random) {
-        return transferLeadership(scenario, (scenario.site.leader().replica() + random.nextInt(2)) % 3 + 1);
+        String group = pick(random, scenario.layout.replicatedGroups());
+        return transferLeadership(scenario, scenario.pickFollower(random, group));
     }
 
     /** Raft abandons a transfer that takes longer than an election timeout. */
-    private static String transferLeadership(Scenario scenario, int replica) {
+    private static String transferLeadership(Scenario scenario, Site.Id target) {
         await().ignoreException(CommandFailure.class).until(() -> {
             scenario.admin(
-                    "g1",
+                    target.group(),
                     stub -> stub.transferLeadership(TransferLeadershipRequest.newBuilder()
-                            .setToId(replica)
+                            .setToId(target.replica())
                             .build()));
-            return scenario.site.leader().replica() == replica;
+            return scenario.leaderId(target.group()).equals(target);
         });
         scenario.site.awaitReady();
-        return "replica " + replica;
+        return "replica " + target.replica() + " of " + target.group();
     }
 
     /** The replica rebuilds its state from the state store, or else from the log. */
     static String restartReplica(Scenario scenario, RandomGenerator random) {
-        Site.Id follower = Site.firstGroupReplica(scenario.site.leader().replica() == 2 ? 3 : 2);
+        String group = pick(random, scenario.layout.replicatedGroups());
+        var follower = new Site.Id(group, scenario.leaderId(group).replica() == 2 ? 3 : 2);
         if (random.nextBoolean()) {
             stateOf(scenario.site.broker(follower)).machine().flush();
         }
         scenario.site.stop(follower);
         scenario.site.start(follower);
         scenario.site.awaitReady();
-        return transferLeadership(scenario, follower.replica());
+        return transferLeadership(scenario, follower);
     }
 
     /** A later restore replays the operations from here on, and takes the earlier ones from a checkpoint. */

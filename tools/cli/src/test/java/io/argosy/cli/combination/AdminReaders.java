@@ -85,12 +85,15 @@ final class AdminReaders {
     /** The leader must replicate without TLS to exactly the followers with which it shares the setting. */
     static void plaintextPeers(Scenario scenario, RandomGenerator random) {
         Set<Integer> allowing = scenario.layout.plaintextReplicas;
-        int expected = allowing.contains(scenario.site.leader().replica()) ? allowing.size() - 1 : 0;
-        Broker leader = scenario.leader("g1");
-        await().pollInSameThread()
-                .pollDelay(Duration.ZERO)
-                .untilAsserted(() -> assertThat(Scenario.metric(leader, "argosy_raft_plaintext_peers"))
-                        .isEqualTo(expected));
+        for (String group : scenario.layout.replicatedGroups()) {
+            int expected = allowing.contains(scenario.leaderId(group).replica()) ? allowing.size() - 1 : 0;
+            Broker leader = scenario.leader(group);
+            await().pollInSameThread()
+                    .pollDelay(Duration.ZERO)
+                    .untilAsserted(() -> assertThat(Scenario.metric(leader, "argosy_raft_plaintext_peers"))
+                            .as(group)
+                            .isEqualTo(expected));
+        }
     }
 
     static void list(Scenario scenario, RandomGenerator random) {

@@ -41,7 +41,7 @@ final class ClientOperations {
     private ClientOperations() {}
 
     /** Appends a few messages to one queue of the model. Each value is unique, or a tombstone. */
-    private static List<Entry> newBatch(Scenario scenario, RandomGenerator random, int queue, List<String> keys) {
+    static List<Entry> newBatch(Scenario scenario, RandomGenerator random, int queue, List<String> keys) {
         boolean isKafka = keys.equals(KAFKA_KEYS);
 
         List<Entry> batch = new ArrayList<>();
@@ -59,7 +59,7 @@ final class ClientOperations {
         return batch;
     }
 
-    private static String describe(List<Entry> batch) {
+    static String describe(List<Entry> batch) {
         return batch.stream()
                 .map(entry -> entry.row() + " @" + entry.recordMillis)
                 .collect(Collectors.joining(", "));

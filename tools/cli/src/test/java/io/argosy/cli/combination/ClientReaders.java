@@ -22,6 +22,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -130,9 +132,9 @@ final class ClientReaders {
         pull(scenario, random, scenario.pullConsumer);
     }
 
-    /** Returns the number of messages that it has checked in the queues with followers. */
-    static int pull(Scenario scenario, RandomGenerator random, PullConsumer consumer) {
-        int count = 0;
+    /** Returns the broker groups of the messages that it has checked. */
+    static Set<String> pull(Scenario scenario, RandomGenerator random, PullConsumer consumer) {
+        Set<String> hosts = new TreeSet<>();
         for (int id : scenario.model.queues) {
             QueueRef queue = scenario.queue(id);
             long end = scenario.model.end(id, READ_COMMITTED);
@@ -157,9 +159,9 @@ final class ClientReaders {
                             message.properties()))
                     .isEqualTo(textRows(scenario.model.readable(id, from, READ_COMMITTED)));
             consumer.unassign(queue);
-            count += scenario.layout.hasFollowers(id) ? messages.size() : 0;
+            messages.forEach(message -> hosts.add(message.queue().group()));
         }
-        return count;
+        return hosts;
     }
 
     static void pullWithRemoting(Scenario scenario, RandomGenerator random) throws IOException {

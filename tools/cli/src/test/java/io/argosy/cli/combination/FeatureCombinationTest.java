@@ -4,12 +4,10 @@ import static io.argosy.cli.combination.Scenario.pick;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.PlacementConfig;
-import io.argosy.broker.state.topic.TopicCatalog;
-import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.cli.backup.Site;
+import io.argosy.embedded.topology.Topology;
 import io.argosy.raft.RaftConfig;
 import io.argosy.wire.testing.LongRun;
 import java.io.UncheckedIOException;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -97,6 +94,24 @@ class FeatureCombinationTest {
                 return files.anyMatch(file -> file.toString().endsWith(".sent"));
             }
         });
+    }
+
+    @Test
+    void transactionsStayWholeThroughFailoversOfCoordinatorAndParticipantAndAnOutage() throws Exception {
+        verifyScript(
+                Layout.BOTH_REPLICATED,
+                "open a transaction, kill the coordinator's leader, send in a transaction, kill a participant's leader,"
+                        + " stop a participant, commit");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource
+    void stagedOffsetsAndPaymentsSurviveAnOutageOfEachBrokerGroup(Layout wanted) throws Exception {
+        verifyScript(
+                wanted,
+                "send with Kafka, retry a payment, open a transaction, stage an offset, stop the coordinator,"
+                        + " send in a transaction, stop a participant, commit, compact, finish the payments");
     }
 
     @Test
@@ -240,8 +255,8 @@ class FeatureCombinationTest {
             stopSite();
         }
         if (site == null) {
-            site = new Site(root.resolve("from-" + sequenceCount), "site", layout.brokerGroups.size());
-            createBrokerGroups(site.configure(FeatureCombinationTest::withoutAutoCreation));
+            site = new Site(root.resolve("from-" + sequenceCount), "site", withCommonSettings(layout.topology));
+            createBrokerGroups(site.configure(FeatureCombinationTest::withZoneAndRaft));
         }
         return site;
     }
@@ -249,19 +264,22 @@ class FeatureCombinationTest {
     /** The first broker group with a transactional ID stays the coordinator. */
     private static void createBrokerGroups(Site empty) throws Exception {
         for (String group : layout.brokerGroups) {
-            Layout.replicasOf(group).forEach(empty::start);
-            Broker first = empty.broker(new Site.Id(group, 1));
-            await().ignoreExceptionsInstanceOf(CompletionException.class)
-                    .until(() -> first.node().bootstrap().join() != null);
+            empty.runner().createGroup(group);
             empty.awaitReady();
-            try (var kafka = new KafkaClients(first.clientAddress().toString(), "", List.of())) {
+            try (var kafka =
+                    new KafkaClients(empty.runner().clientAddress(group, 1).toString(), "", List.of())) {
                 kafka.admin.fenceProducers(List.of("first")).all().get();
             }
         }
     }
 
-    /** A Kafka producer's refresh of its metadata would create a deleted topic again. Each replica gets its own zone. */
-    private static BrokerConfig withoutAutoCreation(BrokerConfig config) {
+    /** With automatic creation, a Kafka producer's refresh of its metadata would create a deleted topic again. */
+    private static Topology withCommonSettings(Topology topology) {
+        return topology.withSetting("topic.autoCreate", "false").withSetting("client.kafkaLocalAdmin", "true");
+    }
+
+    /** Each replica of a broker group gets its own zone. */
+    private static BrokerConfig withZoneAndRaft(BrokerConfig config) {
         return new BrokerConfig(
                 config.group(),
                 config.replica(),
@@ -277,11 +295,10 @@ class FeatureCombinationTest {
                 config.disconnectTimeout(),
                 config.acceptsRemotingClients(),
                 config.acceptsKafkaClients(),
-                /* kafkaLocalAdmin= */ true,
+                config.kafkaLocalAdmin(),
                 config.openTo(),
                 raftOf(config),
-                new TopicDefaults(
-                        new TopicCatalog.AutoCreate(false, 1), config.topics().retention()),
+                config.topics(),
                 config.memory(),
                 config.registrationHeartbeat(),
                 config.consumerGroupExpiry(),

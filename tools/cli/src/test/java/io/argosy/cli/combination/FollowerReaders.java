@@ -21,28 +21,29 @@ final class FollowerReaders {
     private FollowerReaders() {}
 
     static void fetch(Scenario scenario, RandomGenerator random) {
-        String zone = "z" + pickFollower(scenario, random);
+        Site.Id follower = pickFollower(scenario, random);
         IsolationLevel isolation = Scenario.pick(random, List.of(IsolationLevel.values()));
         await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
-            try (var consumer = scenario.kafka.newConsumer(isolation, zone)) {
+            try (var consumer = scenario.kafka.newConsumer(isolation, "z" + follower.replica())) {
                 // Only a follower omits the epoch.
                 return ClientReaders.fetch(scenario, random, isolation, consumer).stream()
-                        .filter(record -> scenario.layout.hasFollowers(record.partition()))
+                        .filter(record ->
+                                scenario.layout.groupOf(record.partition()).equals(follower.group()))
                         .allMatch(record -> record.leaderEpoch().isEmpty());
             }
         });
     }
 
     static void pull(Scenario scenario, RandomGenerator random) {
-        int id = pickFollower(scenario, random);
-        Broker follower = scenario.site.broker(Site.firstGroupReplica(id));
+        Site.Id id = pickFollower(scenario, random);
+        Broker follower = scenario.site.broker(id);
         await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
             double before = Scenario.metric(follower, "argosy_fetch_bytes");
             try (var consumer = scenario.argosy
                     .pullConsumer(scenario.topic + "-argosy")
-                    .zone("z" + id)
+                    .zone("z" + id.replica())
                     .build()) {
-                return ClientReaders.pull(scenario, random, consumer) == 0
+                return !ClientReaders.pull(scenario, random, consumer).contains(id.group())
                         || Scenario.metric(follower, "argosy_fetch_bytes") > before;
             }
         });
@@ -50,8 +51,9 @@ final class FollowerReaders {
 
     /** The leader serves the first pull of each queue, and permits the follower to serve the next ones. */
     static void pullWithRemoting(Scenario scenario, RandomGenerator random) throws IOException {
-        Broker follower = scenario.site.broker(Site.firstGroupReplica(pickFollower(scenario, random)));
-        List<Integer> queues = scenario.layout.partitionsOf("g1");
+        Site.Id id = pickFollower(scenario, random);
+        Broker follower = scenario.site.broker(id);
+        List<Integer> queues = scenario.layout.partitionsOf(id.group());
         double before = Scenario.metric(follower, "argosy_deliver_total");
         try (var connections = new RocketMqConnections(follower.clientAddress().port(), scenario.topic, queues)) {
             await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
@@ -70,12 +72,12 @@ final class FollowerReaders {
         }
     }
 
-    /** Waits until the follower has applied the operation, because it may serve deleted messages until then. */
-    private static int pickFollower(Scenario scenario, RandomGenerator random) {
-        int id = (scenario.site.leader().replica() + random.nextInt(2)) % 3 + 1;
-        long index = scenario.leader("g1").node().readIndex().join();
-        var node = scenario.site.broker(Site.firstGroupReplica(id)).node();
-        await().pollDelay(Duration.ZERO).until(() -> node.status().appliedIndex() >= index);
-        return id;
+    /** Waits until all followers have applied the operation, because they may serve deleted messages until then. */
+    private static Site.Id pickFollower(Scenario scenario, RandomGenerator random) {
+        for (String group : scenario.layout.replicatedGroups()) {
+            scenario.awaitApplied(
+                    group, scenario.leader(group).node().readIndex().join());
+        }
+        return scenario.pickFollower(random, Scenario.pick(random, scenario.layout.replicatedGroups()));
     }
 }

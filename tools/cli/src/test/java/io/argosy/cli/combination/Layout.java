@@ -1,16 +1,21 @@
 package io.argosy.cli.combination;
 
 import io.argosy.cli.backup.Site;
+import io.argosy.embedded.topology.Topology;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** The broker groups of a cluster, and of the topic's partitions. Only g1 has three replicas, and so changes its leader. */
+/** The broker groups of a cluster, and of the topic's partitions. Only a broker group with three replicas changes its leader. */
 @SuppressWarnings("ImmutableEnumChecker") // The collections are unmodifiable.
 enum Layout {
-    ONE_BROKER_GROUP(List.of("g1"), List.of("g1", "g1"), Set.of()),
-    REPLICATED_COORDINATOR(List.of("g1", "g2"), List.of("g2", "g1", "g2"), Set.of(1, 2, 3)),
-    REPLICATED_PARTICIPANT(List.of("g2", "g1", "g3"), List.of("g1", "g3", "g1"), Set.of(1, 2));
+    ONE_BROKER_GROUP(Topology.ofReplicas(3), List.of("g1"), List.of("g1", "g1"), Set.of()),
+    REPLICATED_COORDINATOR(Topology.ofReplicas(3, 1), List.of("g1", "g2"), List.of("g2", "g1", "g2"), Set.of(1, 2, 3)),
+    REPLICATED_PARTICIPANT(
+            Topology.ofReplicas(3, 1, 1), List.of("g2", "g1", "g3"), List.of("g1", "g3", "g1"), Set.of(1, 2)),
+    BOTH_REPLICATED(Topology.ofReplicas(3, 3), List.of("g2", "g1"), List.of("g1", "g2", "g1"), Set.of(2, 3));
+
+    final Topology topology;
 
     /** All broker groups, the coordinator first. */
     final List<String> brokerGroups;
@@ -20,7 +25,12 @@ enum Layout {
 
     private final List<String> groupByPartition;
 
-    Layout(List<String> brokerGroups, List<String> groupByPartition, Set<Integer> plaintextReplicas) {
+    Layout(
+            Topology topology,
+            List<String> brokerGroups,
+            List<String> groupByPartition,
+            Set<Integer> plaintextReplicas) {
+        this.topology = topology;
         this.plaintextReplicas = plaintextReplicas;
         this.brokerGroups = brokerGroups;
         this.groupByPartition = groupByPartition;
@@ -54,13 +64,29 @@ enum Layout {
         return partitionsOf(groupOf(partition)).indexOf(partition);
     }
 
-    boolean hasFollowers(int partition) {
-        return groupOf(partition).equals("g1");
+    String coordinator() {
+        return brokerGroups.get(0);
     }
 
-    static List<Site.Id> replicasOf(String group) {
-        return IntStream.rangeClosed(1, group.equals("g1") ? 3 : 1)
-                .mapToObj(replica -> new Site.Id(group, replica))
+    /** Returns all broker groups except the coordinator. */
+    List<String> participants() {
+        return brokerGroups.subList(1, brokerGroups.size());
+    }
+
+    /** Returns the broker groups with three replicas. Each of them has partitions. */
+    List<String> replicatedGroups() {
+        return brokerGroups.stream()
+                .filter(group -> topology.group(group).replicaCount() > 1)
+                .toList();
+    }
+
+    List<String> replicatedParticipants() {
+        return participants().stream().filter(replicatedGroups()::contains).toList();
+    }
+
+    List<Site.Id> replicasOf(String group) {
+        return topology.group(group).replicas().stream()
+                .map(replica -> new Site.Id(group, replica))
                 .toList();
     }
 }

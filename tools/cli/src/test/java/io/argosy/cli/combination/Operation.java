@@ -1,5 +1,7 @@
 package io.argosy.cli.combination;
 
+import static io.argosy.cli.combination.Scenario.pick;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
@@ -116,6 +118,28 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     "log in with a new key", 3, scenario -> true, (scenario, random) -> scenario.logInWithNewKey()),
             new Operation("change the leader", 5, scenario -> true, AdminOperations::changeLeader),
             new Operation("restart a replica and make it lead", 1, scenario -> true, AdminOperations::restartReplica),
+            new Operation(
+                    "kill the coordinator's leader",
+                    1,
+                    scenario -> scenario.layout.replicatedGroups().contains(scenario.layout.coordinator()),
+                    (scenario, random) -> Outages.killLeader(scenario, scenario.layout.coordinator())),
+            new Operation(
+                    "kill a participant's leader",
+                    1,
+                    scenario -> !scenario.layout.replicatedParticipants().isEmpty(),
+                    (scenario, random) ->
+                            Outages.killLeader(scenario, pick(random, scenario.layout.replicatedParticipants()))),
+            new Operation(
+                    "stop the coordinator",
+                    1,
+                    TOPIC_EXISTS,
+                    (scenario, random) -> Outages.stopBrokerGroup(scenario, random, scenario.layout.coordinator())),
+            new Operation(
+                    "stop a participant",
+                    2,
+                    TOPIC_EXISTS.and(scenario -> scenario.layout.isMapped()),
+                    (scenario, random) ->
+                            Outages.stopBrokerGroup(scenario, random, pick(random, scenario.layout.participants()))),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),
             new Operation("restore", 1, scenario -> true, AdminOperations::restore),
             new Operation("hand over", 1, scenario -> true, AdminOperations::handOver));

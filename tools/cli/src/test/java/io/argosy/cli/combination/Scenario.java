@@ -131,11 +131,23 @@ final class Scenario implements AutoCloseable {
         kafka = new KafkaClients(address.toString(), topic, model.queues);
         journalClients = new KafkaClients(address.toString(), journalTopic(), journal.queues);
         for (String group : layout.hosts()) {
-            int port = site.broker(new Site.Id(group, 1)).clientAddress().port();
-            rocketMq.put(group, new RocketMqConnections(port, topic, layout.partitionsOf(group)));
+            connectRocketMq(group);
         }
         connectArgosyClient();
         admin = site.openAdminClient();
+    }
+
+    private void connectRocketMq(String group) throws IOException {
+        int port = site.runner().clientAddress(group, 1).port();
+        rocketMq.put(group, new RocketMqConnections(port, topic, layout.partitionsOf(group)));
+    }
+
+    /** Unlike the other clients, these connections do not survive a restart of their replica. */
+    void reconnectRocketMq(String group) throws IOException {
+        if (layout.hosts().contains(group)) {
+            rocketMq(group).close();
+            connectRocketMq(group);
+        }
     }
 
     private void connectArgosyClient() {
@@ -214,8 +226,21 @@ final class Scenario implements AutoCloseable {
         return site.broker(leaderId(group));
     }
 
-    private Site.Id leaderId(String group) {
-        return group.equals("g1") ? site.leader() : new Site.Id(group, 1);
+    Site.Id leaderId(String group) {
+        return new Site.Id(group, site.runner().leader(group));
+    }
+
+    /** Waits until all replicas of a broker group have applied an entry. */
+    void awaitApplied(String group, long index) {
+        await().pollDelay(Duration.ZERO)
+                .until(() -> layout.replicasOf(group).stream()
+                        .allMatch(
+                                replica -> site.broker(replica).node().status().appliedIndex() >= index));
+    }
+
+    /** Returns one of the two followers of a replicated broker group. */
+    Site.Id pickFollower(RandomGenerator random, String group) {
+        return new Site.Id(group, (leaderId(group).replica() + random.nextInt(2)) % 3 + 1);
     }
 
     /** Sends an admin request, which must succeed, to the leader of a broker group. */
@@ -299,7 +324,7 @@ final class Scenario implements AutoCloseable {
             if (!model.isDeleted) {
                 deletePermanently(layout.groupOf(0), topic);
             }
-            deletePermanently(layout.brokerGroups.get(0), journalTopic());
+            deletePermanently(layout.coordinator(), journalTopic());
             payments.deleteTopics();
             if (isBackupEnabled()) {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);
