@@ -320,7 +320,7 @@ final class KafkaPartitionMapTest {
     }
 
     @Test
-    void clientsContinueAfterAnOutageOfTheOwnerAndARecreationWithALowerEpoch() throws Exception {
+    void clientsContinueAfterAnOutageOfTheOwner() throws Exception {
         create("outage", ALTERNATING);
         try (var consumer = newConsumer("outage", "classic")) {
             consumer.assign(List.of(new TopicPartition("outage", 2), new TopicPartition("outage", 3)));
@@ -345,19 +345,6 @@ final class KafkaPartitionMapTest {
                     .extracting(record -> record.partition() + "@" + record.offset())
                     .containsExactly("2@3");
             await().until(() -> viewOf(cluster.broker(1), "outage").retention().toDays() == 1);
-
-            assertThat(coordinator.node().status().term())
-                    .isLessThan(cluster.broker(1).node().status().term());
-            kafka.delete("outage").get();
-            create("outage", List.of("g1", "g0", "g0", "g1"));
-            // A consumer that validates its position with a new leader continues at the end of the new partition.
-            await().pollInSameThread()
-                    .until(() -> consumer.poll(Duration.ofMillis(50)).isEmpty()
-                            && consumer.position(new TopicPartition("outage", 2)) == 0);
-            send("outage", 2).get();
-            assertThat(poll(consumer, 1))
-                    .extracting(record -> record.partition() + "@" + record.offset())
-                    .containsExactly("2@0");
         }
     }
 

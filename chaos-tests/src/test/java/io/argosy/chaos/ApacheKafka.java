@@ -52,7 +52,8 @@ final class ApacheKafka implements AutoCloseable {
     private final int saslPort = FreePort.address().getPort();
     private final Path directory;
     private final Path log;
-    private final Process process;
+    private final String file;
+    private Process process;
 
     private ApacheKafka(String name, List<String> users, String password, String... settings) throws IOException {
         directory = TestCluster.workPath(name);
@@ -63,7 +64,7 @@ final class ApacheKafka implements AutoCloseable {
         String plainUsers = users.stream()
                 .map(user -> "user_%s=\"%s\"".formatted(user, password))
                 .collect(Collectors.joining(" "));
-        String file = Files.writeString(
+        file = Files.writeString(
                         Files.createDirectories(directory).resolve("server.properties"),
                         template.formatted(
                                         port,
@@ -111,6 +112,14 @@ final class ApacheKafka implements AutoCloseable {
             throw e;
         }
         return kafka;
+    }
+
+    /** Shuts the node down gracefully and starts it again, which raises the leader epochs of its partitions. */
+    void restart() throws IOException {
+        process.destroy();
+        process.onExit().join();
+        process = launch("kafka.Kafka", file);
+        PollingWaiter.await("the restart of Kafka; see " + log, () -> TestCluster.isListening(port));
     }
 
     /** Returns the class path of the broker and its tools. Skips the test if they are not installed. */
