@@ -320,7 +320,12 @@ class RpcAuthorizationMatrixTest {
         new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
                 .addWithEmptyRequest("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
                 .addWithEmptyRequest(
-                        "ConfirmLeader", "AutoCreateTopics", "SurveyBrokerGroup", "ForwardOffsets", "ExecuteBranchStep")
+                        "ConfirmLeader",
+                        "PrepareTopics",
+                        "AutoCreateTopics",
+                        "SurveyBrokerGroup",
+                        "ForwardOffsets",
+                        "ExecuteBranchStep")
                 .addWithEmptyRequest("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
                 .addWithEmptyRequest("ListTopicUses")
                 .addWithEmptyRequest("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures", "ChangePart");

@@ -42,6 +42,11 @@ public interface ClusterMetadataApi {
     /** Returns the topic's partitions in this broker group. Checks no permission. */
     LocalPartitions localPartitions(String topic);
 
+    /** Like {@link #localPartitions}, for a request that does not pin. Has none while a topic's numbering is unknown. */
+    default LocalPartitions partitionsForLookups(String topic) {
+        return localPartitions(topic);
+    }
+
     /**
      * Pins the topic to this broker group, so that a queue number keeps identifying the same queue. Call it before each
      * write, read and offset commit. In a cluster of one broker group, the request need not wait: the pin is proposed
@@ -50,16 +55,27 @@ public interface ClusterMetadataApi {
      * <p>It does nothing on a follower, or for a caller without a permission on the topic, because
      * the request itself reports those.
      *
-     * @return the error for the request: {@code ILLEGAL_TOPIC} if other broker groups also host the topic,
+     * @return the error for the request: {@code ILLEGAL_TOPIC} if the topic's copies cannot become partitions,
      *     {@code UNSUPPORTED} if the feature level is too low, and otherwise a retriable error
      */
     Optional<BrokerError> ensurePinned(Caller caller, String topic);
 
     /**
-     * In a cluster of several broker groups, finds the hosts of the topics, and pins the topics that only this broker group
-     * has. The future never fails, and is already complete if there is nothing to do.
+     * In a cluster of several broker groups, finds the hosts of the topics, pins the topics that only this broker group
+     * has, and gives spread topics their map. The future never fails, and is already complete if there is nothing to do.
      */
     default CompletableFuture<?> prepareTopics(Caller caller, Supplier<Stream<String>> topics, Executor executor) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Brings {@link #partitionsForLookups} up to date for these topics. Changes nothing; otherwise like {@link #prepareTopics}. */
+    default CompletableFuture<?> prepareLookups(Caller caller, Supplier<Stream<String>> topics, Executor executor) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Like {@link #prepareLookups}, but also in the other broker groups that host the topics. */
+    default CompletableFuture<?> prepareLookupsInAllHosts(
+            Caller caller, Supplier<Stream<String>> topics, Executor executor) {
         return CompletableFuture.completedFuture(null);
     }
 
@@ -124,7 +140,7 @@ public interface ClusterMetadataApi {
      * With an error, a topic has no partitions, and only the name or ID that the query gave.
      *
      * @param hosts the broker group of each partition. It has no replicas if it is unknown, or lacks the partition
-     * @param map can have further partitions, which clients must not see yet
+     * @param map can be provisional, or have further partitions, which clients must not see yet
      */
     record Topic(
             Optional<String> name,

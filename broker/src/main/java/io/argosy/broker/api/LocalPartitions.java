@@ -30,6 +30,10 @@ public final class LocalPartitions {
                 .orElse(ALL);
     }
 
+    public static LocalPartitions of(String brokerGroup, PartitionMap map) {
+        return new LocalPartitions(brokerGroup, map);
+    }
+
     /** Returns the ID of the partition's queue, which need not exist. Each partition of another broker group has a negative ID. */
     public int queueIdOf(int partition) {
         if (this == ALL || partition < 0) {

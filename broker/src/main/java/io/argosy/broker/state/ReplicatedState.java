@@ -92,6 +92,7 @@ public record ReplicatedState(
         topics.onDelete(progress::onTopicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
         topics.onTopicExtended(progress::onTopicExtendedToBrokerGroup);
+        topics.parts().connect(features::isOn, progress::onCopyAdopted);
         var enqueueApplier =
                 new ConditionalEnqueueApplier(topics, queues, progress, pendingTable, publishApplier, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);

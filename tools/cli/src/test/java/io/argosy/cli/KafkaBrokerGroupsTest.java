@@ -22,7 +22,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -99,7 +98,7 @@ final class KafkaBrokerGroupsTest extends GrowingCluster {
 
     @Test
     @Order(2)
-    void twoProducersCreateOneTopicAndNoneUsesASpreadTopic() throws Exception {
+    void twoProducersCreateOneTopic() throws Exception {
         try (var other = newProducer("g2", "all")) {
             for (int i = 0; i < 6; i++) {
                 var record = new ProducerRecord<String, String>("auto" + i, 0, null, "x");
@@ -111,10 +110,6 @@ final class KafkaBrokerGroupsTest extends GrowingCluster {
                         .containsExactlyInAnyOrder(0L, 1L);
                 assertThat(sumQueueField(record.topic(), "")).hasSize(1);
             }
-            runForJson("topic create spread --groups 2");
-            assertThatThrownBy(() ->
-                            other.send(new ProducerRecord<>("spread", "x")).get())
-                    .hasCauseInstanceOf(InvalidTopicException.class);
         }
     }
 

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -69,6 +70,9 @@ public final class BrokerGroupCluster {
     private final PartHost partHost;
     private final PartReconciler reconciler;
     private final PartitionMapOwner maps;
+    private final CopyAdopter adopter;
+    private volatile Function<TopicPreparation, CompletableFuture<Void>> topicPreparer =
+            request -> CompletableFuture.failedFuture(BrokerError.retryLater("this replica is starting"));
     private long pollCount;
     private long reconcilerPollCount;
     private volatile Set<String> leaderCandidates = Set.of();
@@ -80,6 +84,7 @@ public final class BrokerGroupCluster {
         this.partHost = new PartHost(dependencies);
         this.reconciler = new PartReconciler(this, dependencies, partHost);
         this.maps = new PartitionMapOwner(this, dependencies, reconciler);
+        this.adopter = new CopyAdopter(this, dependencies, reconciler);
         // The operator may stop a removed broker group at once.
         state.topics().lifecycle().onChange(() -> dependencies.timers.schedule(0, this::maintain));
     }
@@ -90,6 +95,20 @@ public final class BrokerGroupCluster {
 
     public PartitionMapOwner maps() {
         return maps;
+    }
+
+    public void serveTopicPreparations(Function<TopicPreparation, CompletableFuture<Void>> handler) {
+        topicPreparer = handler;
+    }
+
+    /** Responds to another broker group. The future fails unless this replica leads the addressed broker group. */
+    public CompletableFuture<Void> prepareTopics(TopicPreparation request) {
+        return topicPreparer.apply(request);
+    }
+
+    TopicLocation locate(String topic, ClusterView view) {
+        String own = dependencies.ownGroup.get().name();
+        return new TopicLocator(own, ownUuid(), state.topics(), state.features().current(), view).locate(topic);
     }
 
     public BrokerGroupNetwork network() {
@@ -149,6 +168,7 @@ public final class BrokerGroupCluster {
     public void poll() {
         if (isActive() && ++reconcilerPollCount % POLLS_PER_SURVEY == 0) {
             reconciler.poll();
+            adopter.poll();
         }
         if (isActive() && !isAlone()) {
             adoptDefaultsOfUpgradedPeers();

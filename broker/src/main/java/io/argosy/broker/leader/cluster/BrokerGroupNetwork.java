@@ -26,6 +26,8 @@ public interface BrokerGroupNetwork {
 
     CompletableFuture<PartHost.Response> changePart(String address, PartHost.Request request);
 
+    CompletableFuture<Void> prepareTopics(String address, TopicPreparation request);
+
     /** Returns a future of the rejections by topic. */
     CompletableFuture<Map<String, BrokerError>> autoCreate(String address, String user, List<String> topics);
 
@@ -75,11 +77,30 @@ public interface BrokerGroupNetwork {
         }
     }
 
-    /** A topic in one broker group. */
-    record HostedTopic(int topicId, int queueCount, boolean pinned, Optional<PartitionMap> partitionMap) {
+    /**
+     * A topic in one broker group.
+     *
+     * @param excludesAutomaticMap whether a map would break the topic's message groups or priority levels, or would reject the
+     *     RocketMQ producers of a compacted topic
+     */
+    record HostedTopic(
+            int topicId,
+            int queueCount,
+            boolean pinned,
+            Optional<PartitionMap> partitionMap,
+            boolean excludesAutomaticMap) {
+
+        public HostedTopic(int topicId, int queueCount, boolean pinned, Optional<PartitionMap> partitionMap) {
+            this(topicId, queueCount, pinned, partitionMap, false);
+        }
 
         public static HostedTopic of(TopicView topic) {
-            return new HostedTopic(topic.topicId(), topic.queueCount(), topic.pinned(), topic.partitionMap());
+            return new HostedTopic(
+                    topic.topicId(),
+                    topic.queueCount(),
+                    topic.pinned(),
+                    topic.partitionMap(),
+                    topic.isFifo() || topic.isPriority() || topic.isCompacted());
         }
     }
 }

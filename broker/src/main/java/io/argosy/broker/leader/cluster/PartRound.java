@@ -116,6 +116,7 @@ record PartRound(
     List<String> outdated(PartitionMap map) {
         return map.groups().stream()
                 .skip(1)
+                .filter(group -> !CopyAdopter.repairsPart(name, map, Optional.ofNullable(copies().get(group))))
                 .filter(group -> !Optional.ofNullable(copies().get(group))
                         .flatMap(HostedTopic::partitionMap)
                         .equals(Optional.of(map.withoutPending())))

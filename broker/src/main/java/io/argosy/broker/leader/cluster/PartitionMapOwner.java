@@ -108,7 +108,13 @@ public final class PartitionMapOwner {
                 rejectIf(copy.pinned(), "the topic is already pinned in broker group " + group);
                 groups.addAll(Collections.nCopies(copy.queueCount(), group));
             });
-            var all = PartitionMap.of(newUuid(), groups).withPending(Operation.ADOPT, 0);
+            // Kafka clients may already know the topic by the UUID of its provisional map.
+            UUID uuid = cluster.locate(topic.name(), round.view())
+                    .map()
+                    .filter(provisional -> provisional.owner().equals(round.own()))
+                    .map(PartitionMap::topicUuid)
+                    .orElseGet(this::newUuid);
+            var all = PartitionMap.of(uuid, groups).withPending(Operation.ADOPT, 0);
             PartitionMap map = plan(round, all.withVisibleCount(0), topic.type(), all.size(), List.of());
             return round.admit("", map, topic.topicId(), List.of())
                     .thenCompose(admitted -> round.commit(topic, STORE, map));
@@ -130,7 +136,10 @@ public final class PartitionMapOwner {
             PartitionMap map = plan(round, old, topic.type(), Math.max(count, old.size()), groups);
             for (var rival : round.rivals(map).entrySet()) {
                 boolean conflicts = rival.getValue().pinned() || map.groups().contains(rival.getKey());
-                rejectIf(conflicts, "first delete the other topic of this name in broker group " + rival.getKey());
+                rejectIf(
+                        conflicts,
+                        "broker group " + rival.getKey()
+                                + " has another topic of this name; run: argosy cluster status");
             }
             var admitted = round.admit(user, old, topic.topicId(), List.of())
                     .thenCompose(parts -> round.admit(user, map, topic.topicId(), PartRound.subscribersOf(parts)));
@@ -227,7 +236,9 @@ public final class PartitionMapOwner {
         PartitionMap map = old.grownTo(count, groups, eligible);
         PartTable.typeConflict(type, map).ifPresent(reason -> rejectIf(true, reason));
         rejectIf(
-                map.permittedGroups().size() > 1 && ResourceNames.isInternalTopic(round.name()),
+                map.permittedGroups().size() > 1
+                        && ResourceNames.isInternalTopic(round.name())
+                        && !(groups.isEmpty() && cluster.isOnEverywhere(Feature.FIRST_USE_MAPS)),
                 "each broker group has its own retry, dead-letter and trace topics");
         return map;
     }

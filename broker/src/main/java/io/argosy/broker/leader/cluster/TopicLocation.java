@@ -17,17 +17,22 @@ import java.util.stream.Stream;
  * The broker groups that serve a topic to Kafka clients. With neither a part nor an error, the topic exists nowhere.
  *
  * @param parts the known parts, which have one topic UUID. Those of unresponsive broker groups come last
- * @param map the longest copy. A topic without a map has one part
+ * @param map the longest copy, or the {@link ProvisionalMap} of a spread topic. A topic without a map has one part
  */
 public record TopicLocation(String name, List<Part> parts, Optional<PartitionMap> map, Optional<BrokerError> error) {
 
     /**
      * A topic in one broker group.
      *
+     * @param brokerGroupUuid empty only while this replica does not know its broker group's UUID
      * @param peer empty for this broker group
-     * @param topicUuid empty only while this replica does not know its broker group's UUID
      */
-    public record Part(String brokerGroup, Optional<Peer> peer, HostedTopic topic, Optional<UUID> topicUuid) {
+    public record Part(String brokerGroup, Optional<UUID> brokerGroupUuid, Optional<Peer> peer, HostedTopic topic) {
+
+        /** Returns the ID by which Kafka clients know this topic. */
+        public Optional<UUID> topicUuid() {
+            return TopicLocator.uuidOf(brokerGroupUuid, topic);
+        }
 
         /** Returns the UUID of the broker group; empty for this one. */
         public Optional<UUID> peerUuid() {
@@ -58,6 +63,16 @@ public record TopicLocation(String name, List<Part> parts, Optional<PartitionMap
 
     public boolean isPinned() {
         return !parts.isEmpty() && parts.get(0).topic.pinned();
+    }
+
+    /** Returns whether the topic is spread, and not all of its broker groups are known to store its map yet. */
+    public boolean isProvisional() {
+        return map.isPresent() && !isPinned();
+    }
+
+    /** Returns the location for records and offsets, which must not be stored under provisional partition numbers. */
+    public TopicLocation forWrites() {
+        return isProvisional() ? failed(name, partUnavailable(name)) : this;
     }
 
     /** Returns whether the topic is pinned, and its creation can no longer be undone. */

@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -75,6 +76,8 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     private final BrokerGroupCluster cluster;
     private final MetadataSynchronizer synchronizer;
     private final TopicUuidIndex uuids;
+    private final ProvisionalUuidIndex provisionalUuids = new ProvisionalUuidIndex();
+    private final SpreadTopicMapper mapper;
 
     /** Empty until its first use. */
     private volatile String ownGroupName = "";
@@ -86,6 +89,8 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         this.uuids = new TopicUuidIndex(topics, cluster::ownUuid);
         this.synchronizer =
                 new MetadataSynchronizer(dependencies.leadership, dependencies.leaders, topics, dependencies.timers);
+        this.mapper = new SpreadTopicMapper(cluster, dependencies.leadership, dependencies.pinner, this::locator);
+        cluster.serveTopicPreparations(mapper::serve);
     }
 
     @Override
@@ -97,7 +102,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         if (ownGroupName.isEmpty()) {
             ownGroupName = dependencies.ownGroup.get().name();
         }
-        return new TopicLocator(ownGroupName, cluster.ownUuid(), topics, view);
+        return new TopicLocator(ownGroupName, cluster.ownUuid(), topics, dependencies.features.current(), view);
     }
 
     private CompletableFuture<Snapshot> takeSnapshot() {
@@ -318,7 +323,8 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                 return failed(name, ifMissing);
             }
             // A replica that lags may not know that its own broker group holds the pin.
-            if (!location.isPinned() && !location.hasLocalPart() && confirmation.isEmpty()) {
+            boolean isOnlyLocal = location.hasLocalPart() && !location.isProvisional();
+            if (!location.isPinned() && !isOnlyLocal && confirmation.isEmpty()) {
                 return failed(name, unconfirmed());
             }
             OptionalInt count = location.partitionCount(confirmation.isPresent());
@@ -344,8 +350,10 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
         /** IDs can be guessed, so a topic that the caller cannot use looks like a missing one. */
         private Topic describeByUuid(Caller caller, UUID uuid, Map<UUID, String> remoteNames, BrokerError ifMissing) {
-            Optional<Topic> named = topicName(uuid)
+            Optional<Topic> named = uuids.find(uuid)
+                    .map(TopicView::name)
                     .or(() -> Optional.ofNullable(remoteNames.get(uuid)))
+                    .or(() -> provisionalUuids.find(locator(view), uuid))
                     .filter(name -> rejection(caller, name).isEmpty())
                     .map(name -> describeByName(name, ifMissing));
             BrokerError error = named.flatMap(Topic::error)
@@ -385,12 +393,17 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     @Override
     public Optional<String> topicName(UUID uuid) {
-        return uuids.find(uuid).map(TopicView::name);
+        return uuids.find(uuid).map(TopicView::name).or(() -> provisionalUuids.find(locator(cluster.view()), uuid));
     }
 
     @Override
     public LocalPartitions localPartitions(String topic) {
         return locator(cluster.view()).localPartitions(topic);
+    }
+
+    @Override
+    public LocalPartitions partitionsForLookups(String topic) {
+        return locator(cluster.view()).partitionsForLookups(topic);
     }
 
     @Override
@@ -413,7 +426,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                             location.hasLocalPart()
                                     ? BrokerError.retryLater(
                                             "topic " + name
-                                                    + " is not pinned yet, because the log of a broker group accepts no entries; try again")
+                                                    + " is not ready for Kafka clients, because a broker group has not stored its partition numbers yet; try again")
                                     : new BrokerError(
                                             ErrorCode.TOPIC_NOT_FOUND,
                                             "this broker group does not serve topic " + name)));
@@ -433,14 +446,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     @Override
     public CompletableFuture<?> prepareTopics(Caller caller, Supplier<Stream<String>> names, Executor executor) {
-        List<String> unsettled = cluster.isAlone()
-                        || !dependencies.leadership.view().isLeader()
-                ? List.of()
-                : names.get()
-                        .filter(name ->
-                                !isSettled(cluster.view(), name) && !name.equals(OFFSETS_TOPIC) && mayUse(caller, name))
-                        .distinct()
-                        .toList();
+        List<String> unsettled = unsettled(names, name -> mayUse(caller, name));
         if (unsettled.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -450,10 +456,41 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         return cluster.announce()
                 .thenComposeAsync(
                         view -> CompletableFuture.allOf(existing.stream()
-                                .filter(topic -> mayPin(view, topic))
-                                .map(topic -> dependencies.pinner.pin(caller, topic))
-                                .toArray(CompletableFuture[]::new)),
+                                        .filter(topic -> mayPin(view, topic))
+                                        .map(topic -> dependencies.pinner.pin(caller, topic))
+                                        .toArray(CompletableFuture[]::new))
+                                .thenComposeAsync(
+                                        pinned -> mapper.map(TopicPinner.describe(caller), unsettled, view), executor),
                         executor);
+    }
+
+    @Override
+    public CompletableFuture<?> prepareLookups(Caller caller, Supplier<Stream<String>> names, Executor executor) {
+        boolean isKnown =
+                unsettled(names, name -> rejection(caller, name).isEmpty()).isEmpty();
+        return isKnown ? CompletableFuture.completedFuture(null) : cluster.survey();
+    }
+
+    @Override
+    public CompletableFuture<?> prepareLookupsInAllHosts(
+            Caller caller, Supplier<Stream<String>> names, Executor executor) {
+        List<String> unsettled =
+                unsettled(names, name -> rejection(caller, name).isEmpty());
+        return unsettled.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : cluster.survey().thenComposeAsync(view -> mapper.refreshHosts(unsettled, view), executor);
+    }
+
+    /** Returns the permitted topics about which this leader must first ask the other broker groups. */
+    private List<String> unsettled(Supplier<Stream<String>> names, Predicate<String> isPermitted) {
+        if (cluster.isAlone() || !dependencies.leadership.view().isLeader()) {
+            return List.of();
+        }
+        return names.get()
+                .distinct()
+                .filter(name ->
+                        !isSettled(cluster.view(), name) && !name.equals(OFFSETS_TOPIC) && isPermitted.test(name))
+                .toList();
     }
 
     /** Returns whether the view suffices for a request. A local pin that the view contradicts can be newer than the view. */
@@ -466,8 +503,10 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     private boolean mayPin(ClusterView view, TopicView topic) {
         Optional<TopicView> current = topics.topic(topic.topicId()).filter(now -> !now.pinned());
+        TopicLocation location = locator(view).locate(topic.name());
         return current.isPresent()
-                && locator(view).locate(topic.name()).hasLocalPart()
+                && location.hasLocalPart()
+                && !location.isProvisional()
                 && cluster.ownUuid().filter(view::isKnownToAll).isPresent();
     }
 

@@ -11,15 +11,22 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.ChangeOutcome;
+import io.argosy.proto.v1.PassedOnBy;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Proposes the pin of a topic, and records it in the audit log. Thread-safe. */
 public final class TopicPinner {
+    private static final Logger log = LoggerFactory.getLogger(TopicPinner.class);
+
     /** Clients cause pins, so their events have a separate limit and cannot evict the changes of operators. */
     private static final String AUDIT_BUCKET = "pin";
 
@@ -46,8 +53,34 @@ public final class TopicPinner {
         this.clock = clock;
     }
 
+    static PassedOnBy describe(Caller caller) {
+        return AccessAuditor.callerOf(caller.identity(), caller.address());
+    }
+
     /** Returns a future that completes when the attempt has ended, with or without a pin. */
     CompletableFuture<Void> pin(Caller caller, TopicView topic) {
+        var command = new ConfigureTopic(clock.millis(), topic.name(), TopicSettings.PIN);
+        return attempt(
+                describe(caller), topic, ended -> proposer.propose(command, outcome -> ended.accept(outcome.isDone())));
+    }
+
+    /** Like {@link #pin}, for a spread topic. {@code mapping} stores its partition map, or finishes an earlier attempt. */
+    CompletableFuture<Void> map(PassedOnBy client, TopicView topic, Supplier<CompletableFuture<?>> mapping) {
+        return attempt(client, topic, ended -> {
+            var unused = mapping.get().whenComplete((result, failure) -> {
+                if (failure != null) {
+                    log.info(
+                            "a spread topic has no partition map yet topic={} cause={}",
+                            topic.name(),
+                            failure.toString());
+                }
+                ended.accept(failure == null);
+            });
+        });
+    }
+
+    /** @param change reports whether it has succeeded */
+    private CompletableFuture<Void> attempt(PassedOnBy client, TopicView topic, Consumer<Consumer<Boolean>> change) {
         if (proposer.fence().closedReason().isPresent()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -57,9 +90,10 @@ public final class TopicPinner {
             return earlier;
         }
         // The event precedes the pin in the log, so that a failover cannot leave a pin without its event.
-        CompletableFuture<Long> eventNumber = recordEvent(caller, topic);
-        proposer.propose(new ConfigureTopic(clock.millis(), topic.name(), TopicSettings.PIN), outcome -> {
-            if (outcome.isDone()) {
+        // A map that is only being finished has its event already.
+        CompletableFuture<Long> eventNumber = topic.pinned() ? new CompletableFuture<>() : recordEvent(client, topic);
+        change.accept(succeeded -> {
+            if (succeeded) {
                 attemptsByTopicId.remove(topic.topicId());
                 var unused = eventNumber.thenAccept(this::recordSuccess);
             } else {
@@ -71,9 +105,9 @@ public final class TopicPinner {
     }
 
     /** Returns a future of the event's number, which completes only if the event is stored. */
-    private CompletableFuture<Long> recordEvent(Caller caller, TopicView topic) {
+    private CompletableFuture<Long> recordEvent(PassedOnBy client, TopicView topic) {
         ChangeNote note = ChangeNote.newBuilder()
-                .setBy(AccessAuditor.callerOf(caller.identity(), caller.address()))
+                .setBy(client)
                 .setAction("pin topic")
                 .setResource("topic:" + topic.name())
                 .setDetails("a Kafka client uses the topic")

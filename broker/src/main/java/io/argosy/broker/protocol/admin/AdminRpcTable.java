@@ -389,6 +389,8 @@ final class AdminRpcTable {
         addUnauditedRpc(AdminGrpc.getAutoCreateTopicsMethod(), RequiredAccess.clusterSecret(), metadata::autoCreate);
         var others = new BrokerGroupRpcHandler(dependencies.leader());
         addUnauditedRpc(AdminGrpc.getSurveyBrokerGroupMethod(), RequiredAccess.clusterSecret(), others::survey);
+        var preparations = new TopicPreparationRpc(others);
+        addUnauditedRpc(AdminGrpc.getPrepareTopicsMethod(), RequiredAccess.clusterSecret(), preparations::serve);
         addUnauditedRpc(AdminGrpc.getForwardOffsetsMethod(), RequiredAccess.clusterSecret(), others::execute);
         addUnauditedRpc(
                 AdminGrpc.getExecuteBranchStepMethod(), RequiredAccess.clusterSecret(), others::executeBranchStep);

@@ -83,10 +83,9 @@ final class BrokerGroupDrainHandler {
                 .topics()
                 .topicsMatching(topic -> topic.partitionMap().isPresent());
         if (!parts.isEmpty()) {
-            call.end(
-                    rejection(
-                            "has partitions of topic " + parts.get(0).name()
-                                    + ", and a partition never changes its broker group: copy the topic and delete it, or move the replicas with 'argosy cluster plan'"));
+            call.end(rejection("has partitions of topic " + parts.get(0).name()
+                    + ", and a partition never changes its broker group: move the replicas with 'argosy cluster plan',"
+                    + " or stop the topic's Kafka clients and run 'argosy topic alter --unpin'"));
         } else if (remainingData().getLeftCount() > 0) {
             call.end(rejection("is not drained yet: run 'argosy broker-group list' to see what remains"));
         } else {

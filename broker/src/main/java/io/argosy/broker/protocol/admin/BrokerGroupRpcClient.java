@@ -7,6 +7,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.PartHost;
+import io.argosy.broker.leader.cluster.TopicPreparation;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.broker.state.transaction.BranchOutcome;
 import io.argosy.proto.v1.AdminCode;
@@ -53,6 +54,13 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
     public CompletableFuture<PartHost.Response> changePart(String address, PartHost.Request request) {
         return send(address, AdminGrpc.getChangePartMethod(), PartRpc.encode(request), response -> response.getStatus())
                 .thenApply(PartRpc::decode);
+    }
+
+    @Override
+    public CompletableFuture<Void> prepareTopics(String address, TopicPreparation request) {
+        var encoded = TopicPreparationRpc.encode(request);
+        return send(address, AdminGrpc.getPrepareTopicsMethod(), encoded, response -> response.getStatus())
+                .thenAccept(response -> {});
     }
 
     @Override

@@ -96,7 +96,8 @@ final class BrokerGroupRpcCodec {
                     .setName(name)
                     .setTopicId(topic.topicId())
                     .setQueueCount(topic.queueCount())
-                    .setPinned(topic.pinned());
+                    .setPinned(topic.pinned())
+                    .setExcludesAutomaticMap(topic.excludesAutomaticMap());
             topic.partitionMap().map(PartitionMap::toProto).ifPresent(encoded::setPartitionMap);
         });
         return response.build();
@@ -206,7 +207,8 @@ final class BrokerGroupRpcCodec {
                                 topic.getPinned(),
                                 topic.hasPartitionMap()
                                         ? Optional.of(new PartitionMap(topic.getPartitionMap()))
-                                        : Optional.empty())));
+                                        : Optional.empty(),
+                                topic.getExcludesAutomaticMap())));
         return new Report(
                 new BrokerGroup(
                         routes.getName(),

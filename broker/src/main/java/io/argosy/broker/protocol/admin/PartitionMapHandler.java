@@ -150,6 +150,17 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
         });
     }
 
+    /**
+     * Returns whether a deletion goes through the owner. Tools that know the map ask only the owner. Others delete an independent
+     * part in each available broker group.
+     */
+    boolean deletesAllParts(TopicView topic, boolean relay) {
+        if (topic.isIndependentPart()) {
+            return relay || (owns(topic) && cluster().view().unavailable().isEmpty());
+        }
+        return topic.changesAsWhole();
+    }
+
     /** @param relay whether a part that is not the owner passes the request on, for tools that know no owners */
     void delete(TopicView part, long untilMillis, boolean relay, AdminCall<DeleteTopicResponse> call) {
         after(call, deleteParts(part, untilMillis, relay, call), done -> {
@@ -190,7 +201,7 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
     void beforeLocalUndelete(UndeleteRequest request, TopicView deleted, AdminCall<?> call, Runnable next) {
         var replaced = broker.topics()
                 .topic(UndeleteHandler.nameAfterUndelete(request))
-                .filter(topic -> request.getReplace() && topic.partitionMap().isPresent());
+                .filter(topic -> request.getReplace() && topic.changesAsWhole());
         if (deleted.partitionMap().isEmpty() && replaced.isEmpty()) {
             next.run();
             return;

@@ -457,13 +457,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         long now = clock.millis();
         long untilMillis = call.restorableUntil(request.getForGood(), now);
-        var part = dependencies
-                .topics()
-                .topic(request.getName())
-                .filter(topic -> topic.partitionMap().isPresent());
+        var maps = new PartitionMapHandler(dependencies, clock);
+        boolean relay = request.getAllCopies() || request.getRequireAllGroups();
+        var part = dependencies.topics().topic(request.getName()).filter(topic -> maps.deletesAllParts(topic, relay));
         if (part.isPresent()) {
-            new PartitionMapHandler(dependencies, clock)
-                    .delete(part.get(), untilMillis, request.getAllCopies() || request.getRequireAllGroups(), call);
+            maps.delete(part.get(), untilMillis, relay, call);
             return;
         }
         call.propose(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {

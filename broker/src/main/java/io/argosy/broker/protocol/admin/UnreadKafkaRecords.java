@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Finds the unread records that Kafka consumers would lose if a topic got a second host (ADR 98). Leader only. */
+/** Finds the unread records that Kafka consumers could miss if a second host renumbered a topic's partitions (ADR 98). Leader only. */
 record UnreadKafkaRecords(AdminDependencies broker, TopicView topic) {
 
     /** Only the pin shows that consumers without a consumer group may use Kafka, so their records are protected here. */
@@ -60,6 +60,6 @@ record UnreadKafkaRecords(AdminDependencies broker, TopicView topic) {
 
     private String describe(long count, String readers) {
         return "topic " + topic.name() + " has " + count + (count == 1 ? " record that " : " records that ") + readers
-                + ", and Kafka clients cannot read an unpinned topic that spans several broker groups. Consume the records first";
+                + ", and a spread or drain of an unpinned topic can renumber its partitions. Consume the records first";
     }
 }

@@ -105,16 +105,22 @@ public final class KafkaHandlerWiring {
                 OffsetCommit.API,
                 PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, commits::commit)));
         handlers.add(
-                OffsetFetch.API, (request, call) -> new OffsetFetchHandler(api.groups(), request, call).lookUpNext());
+                OffsetFetch.API,
+                PinningHandler.forOffsetFetch(
+                        cluster, (request, call) -> new OffsetFetchHandler(api.groups(), request, call).lookUpNext()));
         var reads = new ReadCall.Services(api.recordReader(), cluster, api.groups(), leadership);
         handlers.add(
                 Fetch.API,
                 PinningHandler.forFetch(
                         cluster, (request, call) -> new FetchHandler(reads, routing, request, call).start()));
-        handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(reads, request, call).start());
+        handlers.add(
+                ListOffsets.API,
+                PinningHandler.forListOffsets(
+                        cluster, (request, call) -> new ListOffsetsHandler(reads, request, call).start()));
         handlers.add(
                 OffsetForLeaderEpoch.API,
-                (request, call) -> new OffsetForLeaderEpochHandler(reads, request, call).start());
+                PinningHandler.forEpochLookup(
+                        cluster, (request, call) -> new OffsetForLeaderEpochHandler(reads, request, call).start()));
         handlers.add(
                 Produce.API,
                 PinningHandler.forProduce(
@@ -127,7 +133,10 @@ public final class KafkaHandlerWiring {
                 InitProducerId.API,
                 new InitProducerIdHandler(
                         new SecureRandom(), withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::init)));
-        handlers.add(AddPartitionsToTxn.API, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::addPartitions));
+        handlers.add(
+                AddPartitionsToTxn.API,
+                PinningHandler.forAddedPartitions(
+                        cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::addPartitions)));
         handlers.add(AddOffsetsToTxn.API, withinQuota(LogWriteMeter.Kind.PROGRESS, transactions::addOffsets));
         handlers.add(
                 TxnOffsetCommit.API,

@@ -34,7 +34,7 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
         }
         for (ListOffsets.RequestTopic topic : request.topics()) {
             var ofTopic = requireNonNull(counts.get(topic.name()));
-            LocalPartitions local = services.metadata().localPartitions(topic.name());
+            LocalPartitions local = services.metadata().partitionsForLookups(topic.name());
             for (ListOffsets.RequestPartition partition : topic.partitions()) {
                 KafkaError error = ofTopic.getOrDefault(partition.partitionIndex(), 0) > 1
                         ? call.rejected(KafkaError.INVALID_REQUEST, "the request names a partition more than once")

@@ -27,7 +27,7 @@ final class OffsetForLeaderEpochHandler extends OffsetLookupCall<OffsetForLeader
 
     void start() {
         for (RequestTopic topic : request.topics()) {
-            LocalPartitions local = services.metadata().localPartitions(topic.topic());
+            LocalPartitions local = services.metadata().partitionsForLookups(topic.topic());
             for (RequestPartition partition : topic.partitions()) {
                 addPartition(
                         isElsewhere(topic.topic(), local, partition.partition())

@@ -4,7 +4,6 @@ import static io.argosy.broker.protocol.kafka.MetadataHandler.NO_TOPIC_ID;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.api.ClusterMetadataApi;
-import io.argosy.broker.api.LocalPartitions;
 import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -287,7 +286,7 @@ record TopicAdminHandler(AdminExchange exchange) {
         var change = AlterTopicRequest.newBuilder().setName(topic.name());
         return exchange.describeOnLeader(topic.host(), topic.name())
                 .thenCompose(owner -> {
-                    if (!owner.getTopic().hasPartitionMap()) {
+                    if (!owner.getTopic().hasPartitionMap() && !topic.hasMap()) {
                         return exchange.alterTopic(topic.host(), change.setQueueCount(wanted.count()), validateOnly)
                                 .thenAccept(done -> {});
                     }
@@ -296,7 +295,9 @@ record TopicAdminHandler(AdminExchange exchange) {
                                 KafkaError.INVALID_REPLICA_ASSIGNMENT,
                                 "the broker chooses the broker groups of added partitions; remove the replica assignment");
                     }
-                    var growth = change.clone().setPartitionCount(wanted.count());
+                    var growth = change.clone()
+                            .setPartitionCount(wanted.count())
+                            .setPin(!owner.getTopic().hasPartitionMap());
                     return exchange.alterTopic(
                                     topic.host(),
                                     validateOnly
@@ -340,13 +341,15 @@ record TopicAdminHandler(AdminExchange exchange) {
         Function<AdminCode, KafkaError> errors = code -> byId && code == AdminCode.ADMIN_CODE_NOT_FOUND
                 ? KafkaError.UNKNOWN_TOPIC_ID
                 : AdminExchange.topicError(code);
-        // No topic has the ID 0.
+        // No topic has the ID 0. The ID of a provisional map stands for all copies.
         var addressed = byId
                 ? exchange.describeOnLeader(topic.host(), name)
-                        .thenApply(owner -> deletion.setTopicId(
-                                uuidOf(topic.host(), owner.getTopic()).equals(topic.id())
-                                        ? owner.getTopic().getTopicId()
-                                        : 0))
+                        .thenApply(owner -> topic.hasMap() && !owner.getTopic().getPinned()
+                                ? deletion.setAllCopies(true)
+                                : deletion.setTopicId(
+                                        uuidOf(topic.host(), owner.getTopic()).equals(topic.id())
+                                                ? owner.getTopic().getTopicId()
+                                                : 0))
                 : completedFuture(deletion);
         return addressed
                 .thenCompose(request ->
@@ -390,7 +393,7 @@ record TopicAdminHandler(AdminExchange exchange) {
     }
 
     private DescribeLogDirs.ResponseTopic sizes(TopicView topic, IntStream partitions) {
-        var local = LocalPartitions.of(exchange.services.group(), topic);
+        var local = exchange.services.metadata().localPartitions(topic.name());
         return new DescribeLogDirs.ResponseTopic(
                 topic.name(),
                 partitions

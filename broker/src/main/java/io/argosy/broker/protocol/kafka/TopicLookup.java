@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 
 /** The topics that an admin request names. Every method can throw an {@link AdminRejection}. */
 final class TopicLookup {
-    record HostedTopic(String name, UUID id, int queueCount, BrokerGroup host) {}
+    /** @param hasMap also true if the map is provisional, so that the host does not store it */
+    record HostedTopic(String name, UUID id, int queueCount, BrokerGroup host, boolean hasMap) {}
 
     final Cluster cluster;
     private final AdminExchange exchange;
@@ -101,7 +102,8 @@ final class TopicLookup {
                         topic.name().orElseThrow(),
                         topic.uuid().orElse(MetadataHandler.NO_TOPIC_ID),
                         topic.queueCount(),
-                        routeOf(topic.hosts().get(0))));
+                        routeOf(topic.hosts().get(0)),
+                        topic.map().isPresent()));
     }
 
     private Optional<Topic> existing(Topic topic) {

@@ -90,7 +90,8 @@ public final class QueueListRecorder {
 
     private static boolean keepsOtherHosts(TopicView topic) {
         return topic.isOrdered()
-                || topic.partitionMap().filter(map -> map.groups().size() > 1).isPresent();
+                || (topic.changesAsWhole()
+                        && topic.partitionMap().orElseThrow().groups().size() > 1);
     }
 
     /** Never copies what other hosts have stored, because they could then restore a removed host in turn. */

@@ -71,14 +71,16 @@ final class TopicChangeHistory {
 
     static TopicRoute toTopicRoute(TopicView topic) {
         var route = TopicRoute.newBuilder();
-        topic.partitionMap().map(PartitionMap::toProto).ifPresent(route::setPartitionMap);
+        if (!topic.isIndependentPart()) {
+            topic.partitionMap().map(PartitionMap::toProto).ifPresent(route::setPartitionMap);
+            route.setPinned(topic.pinned());
+        }
         return route.setName(topic.name())
                 .setTopicId(topic.topicId())
                 .setQueueCount(topic.queueCount())
                 .addAllAcceptMessageTypes(BrokerRoutes.acceptedTypes(topic).stream()
                         .map(MessageType::getNumber)
                         .toList())
-                .setPinned(topic.pinned())
                 .setOrdered(topic.isOrdered())
                 .setQueueList(QueueListRecorder.toProto(topic.queueList()))
                 .setCompacted(topic.isCompacted())

@@ -252,6 +252,8 @@ public enum Feature {
     RETRY_TOPIC_DELETION(23, "a retry topic is deleted and restored with its consumer group"),
     /** A replica passes several sends of a remoting client in one request. An older leader would treat them as a batch. */
     COMBINED_SENDS(23, "single sends of remoting clients share requests to the leader"),
+    /** Kafka's first use maps a topic's copies. An older broker would reject the topic, or misread its partition numbers. */
+    FIRST_USE_MAPS(23, "Kafka clients use spread topics, and all copies of dead-letter, retry and trace topics"),
     /** A file marks the segments that were passed to {@code sendfile}. An older replica would reuse them. */
     ZERO_COPY_FETCHES(23, "large Kafka batches are sent from their files");
 

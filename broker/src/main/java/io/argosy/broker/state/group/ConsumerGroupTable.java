@@ -424,6 +424,25 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
+    /** Starts the readers by offset at the first message of each queue in which they have no offset. Applier thread only. */
+    public synchronized void onCopyAdopted(
+            int topicId, int queueCount, List<Subscriber> readers, long entryTimeMillis) {
+        for (Subscriber reader : readers) {
+            if (!reader.usesPullOffsets()) {
+                continue;
+            }
+            var offsets = kafkaOffsets(reader.group());
+            List<QueueChange> changes = IntStream.range(0, queueCount)
+                    .mapToObj(queueId -> new GroupQueueKey(reader.group(), topicId, queueId))
+                    .filter(queue -> offsets.apply(queue).isEmpty())
+                    .map(queue -> new QueueChange(
+                            queue,
+                            new ProgressChange.PullCommitted(offsetRanges.contiguousStart(topicId, queue.queueId()))))
+                    .toList();
+            apply(new UpdateConsumerProgress(entryTimeMillis, List.of(reader.group()), changes), entryTimeMillis);
+        }
+    }
+
     /** Returns the consumer groups that have progress in the topic, sorted by name. */
     public synchronized List<Subscriber> subscribers(int topicId) {
         List<Subscriber> readers = new ArrayList<>();

@@ -5,10 +5,12 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicCommandOutcome.Conflict;
 import io.argosy.broker.state.topic.TopicCommandOutcome.Missing;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.PartitionMap;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -31,9 +33,21 @@ public final class PartTable {
     private final TopicTable topics;
     private final AtomicIntegerArray fences = new AtomicIntegerArray(FENCES);
     private boolean dirty;
+    private Predicate<Feature> featureEnabled = any -> false;
+    private TopicTable.ExtendListener adoptionListener = (topicId, queueCount, readers, entryTimeMillis) -> {};
 
     PartTable(TopicTable topics) {
         this.topics = topics;
+    }
+
+    /**
+     * Connects the other tables, before the first entry is applied.
+     *
+     * @param onAdopted runs when an existing copy joins a dead-letter, retry or trace topic that Kafka clients already read
+     */
+    public void connect(Predicate<Feature> features, TopicTable.ExtendListener onAdopted) {
+        featureEnabled = features;
+        adoptionListener = onAdopted;
     }
 
     /** A fence rises after its command has taken effect, so read it before the part. */
@@ -92,7 +106,11 @@ public final class PartTable {
                         && (part.isDeleted() || map.visibleCount() >= old.visibleCount())
                         && (!old.isBeingDeleted() || map.isBeingDeleted()))
                 .orElse(!part.isDeleted() && part.name().equals(name) && part.queueCount() == command.queueCount());
-        if (!fits) {
+        boolean isAdopted = part.partitionMap().isEmpty()
+                && !map.owner().equals(command.group())
+                && featureEnabled.test(Feature.FIRST_USE_MAPS);
+        // The owner has not seen this pin, and clients may already use its partition numbers.
+        if (!fits || (isAdopted && part.pinned())) {
             return new Conflict("the partition map contradicts the stored topic " + part.name());
         }
         if (part.isDeleted() && map.isBeingDeleted()) {
@@ -108,6 +126,10 @@ public final class PartTable {
                     name,
                     part.changedMillis(),
                     entryTimeMillis);
+        }
+        if (isAdopted && map.visibleCount() > 0 && ResourceNames.isInternalTopic(name)) {
+            adoptionListener.onExtended(
+                    part.topicId(), part.queueCount(), command.part().subscribers(), entryTimeMillis);
         }
         var change = new ConfigureTopic(entryTimeMillis, name, TopicSettings.PIN.withPartitionMap(map));
         return topics.alter(change, command.queueCount(), entryTimeMillis);

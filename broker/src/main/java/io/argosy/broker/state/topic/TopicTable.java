@@ -430,8 +430,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return alter(change, change.settings().queueCount().orElse(0), entryTimeMillis);
         }
         DeleteTopic deletion = DeleteTopic.decode(payload);
-        Optional<TopicView> part =
-                topic(deletion.name()).filter(topic -> topic.partitionMap().isPresent());
+        Optional<TopicView> part = topic(deletion.name()).filter(TopicView::changesAsWhole);
         return part.isPresent() ? new TopicCommandOutcome.Conflict(PartTable.ownerText(part.get())) : delete(deletion);
     }
 
@@ -696,9 +695,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private Result restore(TopicView topic, RestoreOrPurgeDeleted command, long entryTimeMillis) {
         TopicView other = byName.get(command.name());
-        if (other != null
-                && (command.action() == UndoWindow.Action.BACK
-                        || other.partitionMap().isPresent())) {
+        if (other != null && (command.action() == UndoWindow.Action.BACK || other.changesAsWhole())) {
             return Result.NAME_TAKEN;
         }
         removeFromDeleted(topic);

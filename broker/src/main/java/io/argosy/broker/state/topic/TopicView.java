@@ -190,6 +190,21 @@ public record TopicView(
                 : Optional.empty();
     }
 
+    /**
+     * Returns whether this is a part of a dead-letter, retry or trace topic. Its map only numbers the queues for Kafka clients:
+     * routes ignore it, and each broker group deletes and restores its own part.
+     */
+    public boolean isIndependentPart() {
+        return partitionMap.isPresent()
+                && partitionMap.get().permittedGroups().size() > 1
+                && ResourceNames.isInternalTopic(name);
+    }
+
+    /** Returns whether only the owner of the topic's map can delete or replace it. */
+    public boolean changesAsWhole() {
+        return partitionMap.isPresent() && !isIndependentPart();
+    }
+
     public boolean isDeleted() {
         return restorableUntilMillis != 0;
     }
@@ -250,6 +265,9 @@ public record TopicView(
     }
 
     TopicView asSoftDeletedUntil(long millis) {
+        if (isIndependentPart()) {
+            return copyWith(name, changedMillis, millis, queueList, false, Optional.empty());
+        }
         return copyWith(name, changedMillis, millis, queueList, pinned, partitionMap.map(PartitionMap::withoutPending));
     }
 

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.TopicLocation.Part;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.wire.route.PartitionMap;
@@ -98,7 +99,13 @@ final class TopicLocatorTest {
 
     private static TopicLocation locate(Peer... peers) {
         var view = new ClusterView(BrokerGroupDirectory.EMPTY, List.of(peers));
-        return new TopicLocator("own", Optional.empty(), new TopicTable(new InMemoryStateStore()), view).locate("t");
+        return new TopicLocator(
+                        "own",
+                        Optional.empty(),
+                        new TopicTable(new InMemoryStateStore()),
+                        Feature.LEVEL_SUPPORTED,
+                        view)
+                .locate("t");
     }
 
     private static String hostsOf(TopicLocation location) {

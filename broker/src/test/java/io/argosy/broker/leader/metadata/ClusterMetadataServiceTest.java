@@ -23,6 +23,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.leader.cluster.PartHost;
+import io.argosy.broker.leader.cluster.TopicPreparation;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -116,6 +117,11 @@ final class ClusterMetadataServiceTest {
                     new Confirmation(new ReplicaId(1), 9, 1, List.of()),
                     survey.directory(),
                     Optional.of(Map.copyOf(topicsOfPeer))));
+        }
+
+        @Override
+        public CompletableFuture<Void> prepareTopics(String address, TopicPreparation request) {
+            throw new UnsupportedOperationException();
         }
 
         @Override
@@ -334,6 +340,13 @@ final class ClusterMetadataServiceTest {
         confirm();
         assertThat(topicsOf(withPeer)).containsExactly("shop.clicks 3", "shop.remote 5");
         assertThat(topicsOf(remote)).containsExactly("secret FORBIDDEN", "shop.remote 5", "? TOPIC_NOT_FOUND");
+
+        int eventCount = auditEvents.size();
+        topicsOfPeer.put("t", new HostedTopic(9, 5, false, Optional.empty()));
+        hostOnPeer("shop.other", true);
+        hostOnPeer("t", false);
+        assertThat(service.localPartitions("t").isElsewhere(3)).as("is spread").isTrue();
+        assertThat(auditEvents).as("no attempt to map it").hasSize(eventCount);
     }
 
     @Test
@@ -372,17 +385,13 @@ final class ClusterMetadataServiceTest {
     }
 
     @Test
-    void pinNeedsTheLeaderTheFeatureLevelAndATopicOfOneBrokerGroup() {
+    void pinNeedsTheLeaderAndTheFeatureLevel() {
         replica.startAtLevel(Feature.KAFKA_PROTOCOL.level() - 1);
         assertThat(use("t")).isFalse();
         leadership.becomeLeader(6, 1);
         assertThat(service.ensurePinned(CALLER, "t").map(BrokerError::code)).contains(ErrorCode.UNSUPPORTED);
         replica.raiseLevel(Feature.LEVEL_SUPPORTED);
         assertThat(service.ensurePinned(CALLER, "missing")).isEmpty();
-        create("spread");
-        hostOnPeer("spread", false);
-        assertThat(service.ensurePinned(CALLER, "spread").map(BrokerError::code))
-                .contains(ErrorCode.ILLEGAL_TOPIC);
         assertThat(replica.topics.all()).noneMatch(TopicView::pinned);
     }
 

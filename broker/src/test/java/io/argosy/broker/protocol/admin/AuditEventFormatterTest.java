@@ -105,6 +105,7 @@ class AuditEventFormatterTest {
                         "ListChangedSettings",
                         "ListTopicUses",
                         "ChangePart",
+                        "PrepareTopics",
                         "ConfirmLeader",
                         "AutoCreateTopics",
                         "SurveyBrokerGroup",

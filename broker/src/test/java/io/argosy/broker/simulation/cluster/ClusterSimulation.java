@@ -198,7 +198,9 @@ final class ClusterSimulation {
                     .filter(error ->
                             world.fault != PlantedFault.PIN_NOT_AWAITED || error.code() != ErrorCode.HA_NOT_AVAILABLE)
                     .isEmpty();
-            if (accepted && leader.replica.topics.topic(topic).isPresent()) {
+            if (accepted
+                    && leader.replica.topics.topic(topic).isPresent()
+                    && !leader.metadata.localPartitions(topic).isElsewhere(0)) {
                 // Any entry can stand for the batch.
                 leader.replica.proposer.propose(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED), outcome -> {
                     if (outcome.isDone() && !abandonedTopics.contains(topic)) {

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.cluster.PartHost;
+import io.argosy.broker.leader.cluster.TopicPreparation;
 import io.argosy.broker.simulation.leader.VirtualTime;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.MarkRestored;
@@ -267,6 +268,11 @@ final class SimulatedCluster {
             @Override
             public CompletableFuture<PartHost.Response> changePart(String address, PartHost.Request request) {
                 return call(caller, address, leader -> leader.cluster.partHost().execute(request));
+            }
+
+            @Override
+            public CompletableFuture<Void> prepareTopics(String address, TopicPreparation request) {
+                return call(caller, address, leader -> leader.cluster.prepareTopics(request));
             }
 
             @Override

@@ -90,7 +90,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
             names = "--unpin",
             description =
                     "Remove the partition numbers, so that the topic can be drained. Stop its Kafka clients first: their"
-                            + " next request pins it again, or is rejected if the topic spans several broker groups")
+                            + " next request pins it again, which can renumber its partitions")
     private boolean unpin;
 
     @Option(names = "--force", description = "With --unpin: unpin the topic although it has unread records")
@@ -99,7 +99,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     @Option(
             names = "--pin",
             description =
-                    "Give each queue a fixed partition number, which Kafka clients and compaction need on several broker groups")
+                    "Give each queue a fixed partition number without waiting for a Kafka client. Compaction needs this on several broker groups")
     private boolean pin;
 
     @Option(names = "--timestamp-type", paramLabel = "TYPE", description = "Kafka's CreateTime or LogAppendTime")

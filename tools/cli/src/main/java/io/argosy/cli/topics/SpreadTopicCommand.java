@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
             "Adds queues for a topic to every broker group that does not host it yet. Existing messages are not"
                     + " moved.",
             "Consumer groups of the topic receive all messages in the new queues. FIFO topics cannot be spread,"
-                    + " and a Kafka or compacted topic must be pinned first.",
+                    + " and a compacted topic must be pinned first.",
             "For a pinned topic, the command lets the broker groups host future partitions. It adds partitions only with"
                     + " --queues, because that moves keys. They go to the broker groups with the fewest. --all skips pinned topics.",
             "RocketMQ gRPC clients may store a retried send twice if the topic spans several broker groups.",

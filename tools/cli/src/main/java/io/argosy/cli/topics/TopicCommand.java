@@ -120,7 +120,7 @@ public final class TopicCommand extends ParentCommand {
         @Option(
                 names = "--pin",
                 description =
-                        "Give each queue a fixed partition number, which Kafka clients and compaction need on several broker"
+                        "Give each queue a fixed partition number without waiting for a Kafka client. Compaction needs this on several broker"
                                 + " groups. The default number of queues then applies to the whole topic")
         private boolean pin;
 

@@ -75,7 +75,8 @@ final class ConsequencesTest extends ClusterPerClass {
         runOk("topic create", topic);
         String before = runOk("export").out();
 
-        Run planned = runOk(command.formatted(topic) + " --dry-run").assertErrContains("Kafka clients cannot", topic);
+        Run planned =
+                runOk(command.formatted(topic) + " --dry-run").assertErrContains("keys move to other queues", topic);
 
         assertThat(runOk("export").out()).isEqualTo(before);
         Run real = runOk(command.formatted(topic));
@@ -101,7 +102,7 @@ final class ConsequencesTest extends ClusterPerClass {
 
         Run planned = runOk("broker-group drain g2 --dry-run -o json")
                 .assertOutContains("moving")
-                .assertErrContains("Kafka clients cannot", "staying is pinned");
+                .assertErrContains("keys move to other queues", "staying is pinned");
 
         assertThat(runOk("export").out()).isEqualTo(before);
         run("broker-group remove g2").assertFailed(CliExitCodes.REJECTED, "has not been drained");
@@ -154,13 +155,13 @@ final class ConsequencesTest extends ClusterPerClass {
     }
 
     @Test
-    void spreadNamesTheTopicsThatKafkaClientsLoseAndSkipsPinnedOnes() throws IOException {
+    void spreadNamesTheTopicsWhoseKeysMoveAndSkipsPinnedOnes() throws IOException {
         runOk("topic create unused --pin");
         runOk("topic create wide");
-        apply("--dry-run", "topics: {wide: {groups: 2}}").assertErrContains("as these will: wide.");
+        apply("--dry-run", "topics: {wide: {groups: 2}}").assertErrContains("as these will: wide");
         Run spread = runOk("topic spread --all").assertErrContains("topic unused was not spread");
         assertThat(spread.err().lines().findFirst().orElseThrow())
-                .contains("Kafka clients cannot", "wide")
+                .contains("keys move to other queues", "wide")
                 .doesNotContain("unused");
     }
 
@@ -204,7 +205,7 @@ final class ConsequencesTest extends ClusterPerClass {
         } finally {
             runOk("broker-group undrain g1");
         }
-        runOk("topic alter orders --unpin --dry-run").assertErrContains("nor read its stored records");
+        runOk("topic alter orders --unpin --dry-run").assertErrContains("can get other numbers");
 
         runOk("produce orders -m second");
         run("topic alter orders --unpin").assertFailed(CliExitCodes.REJECTED, "billing has not read");

@@ -83,9 +83,8 @@ public final class TopicConsequences {
     public static List<String> ofSecondHost(List<String> topics) {
         return topics.isEmpty()
                 ? List.of()
-                : List.of("warning: Kafka clients cannot use a topic that spans several broker groups, as these will: "
-                        + String.join(", ", topics)
-                        + ". That does not apply to a pinned topic: run 'argosy topic alter --pin TOPIC' first");
+                : List.of("warning: keys move to other queues when a topic spans several broker groups, as these will: "
+                        + String.join(", ", topics));
     }
 
     private static boolean appliesRetention(CompactionSettings settings) {
@@ -219,10 +218,9 @@ public final class TopicConsequences {
             warn(topic + " will reject all " + rejected);
         }
         if (change.getUnpin() && before.getPinned()) {
-            warn(
-                    "while " + topic
-                            + " is spread or drained, Kafka clients can neither send to it nor read its stored records"
-                            + " without --pin, which can renumber its partitions. On one broker group, their next request pins it again");
+            warn("the next request of a Kafka client pins " + topic
+                    + " again. If it then spans several broker groups, its partitions can get other numbers, and running"
+                    + " consumers can skip records");
         }
     }
 

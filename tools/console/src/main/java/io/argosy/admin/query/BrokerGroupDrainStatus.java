@@ -220,13 +220,6 @@ public record BrokerGroupDrainStatus(
                 .collect(Collectors.joining(System.lineSeparator()));
     }
 
-    /** A part of a pinned topic cannot be deleted alone. */
-    private boolean isPinned(String topic) {
-        return remainingItems.stream()
-                .anyMatch(item -> item.getKind() == Left.Kind.PINNED_TOPIC
-                        && item.getTopic().equals(topic));
-    }
-
     /** Describes one item that prevents the broker group's removal, and what the operator can do about it. */
     private String text(Left left) {
         String here = " --broker-group " + brokerGroup;
@@ -236,10 +229,7 @@ public record BrokerGroupDrainStatus(
             case UNREAD ->
                 TextFormatting.formatCount(left.getCount(), "message") + " of " + topic
                         + (left.getGroup().isEmpty()
-                                ? " that no consumer group reads. Consume them"
-                                        + (isPinned(left.getTopic())
-                                                ? ""
-                                                : ", or run: argosy topic delete " + left.getTopic() + here)
+                                ? " that no consumer group reads. Consume them with a consumer group, or wait until they expire"
                                 : " that " + left.getGroup() + " has not read. Wait, or: argosy group seek "
                                         + ShellQuoting.quote(left.getGroup()) + " " + left.getTopic() + " --to-latest"
                                         + here);
@@ -257,8 +247,7 @@ public record BrokerGroupDrainStatus(
                         + ". Wait, or commit or roll them back: argosy txn list";
             case LETTERS ->
                 TextFormatting.formatCount(left.getCount(), "dead letter") + " of " + left.getGroup()
-                        + ": argosy dlq redrive " + left.getGroup() + " --only-this-group, or: argosy topic delete "
-                        + left.getTopic() + here;
+                        + ": argosy dlq redrive " + left.getGroup() + " --only-this-group" + here;
             case FIFO_TOPIC ->
                 topic + " is a FIFO topic and cannot move to another broker group. Delete the topic once it has"
                         + " been consumed. Alternatively, keep the broker group and move it to other machines:"

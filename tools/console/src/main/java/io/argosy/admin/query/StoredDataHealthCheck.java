@@ -21,6 +21,7 @@ import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.TransactionInfo;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.List;
@@ -178,14 +179,22 @@ final class StoredDataHealthCheck {
                         "FIFO",
                         topic,
                         fifo,
-                        "its message groups can be delivered out of order");
+                        "its message groups can be delivered out of order",
+                        "To restore the order, let its consumers finish, and move its clients to a new FIFO topic. To give up the"
+                                + " order instead: argosy topic alter --type normal "
+                                + ShellQuoting.quoteLastArgument(topic));
             } else if (independentCopies > 1 && byBrokerGroup.values().stream().anyMatch(TopicInfo::getPinned)) {
                 addSplitTopic(
                         HealthIssueKind.PINNED_TOPIC_SPLIT,
                         "Pinned",
                         topic,
                         List.copyOf(byBrokerGroup.keySet()),
-                        "Kafka clients read only the pinned copy, or none if several are pinned");
+                        "Kafka clients read only the pinned copy, or none if several are pinned",
+                        (ResourceNames.isInternalTopic(topic)
+                                        ? "Unpinned copies become partitions once all broker groups are available and upgraded. Otherwise, stop"
+                                        : "Stop")
+                                + " the topic's Kafka clients, and unpin it. That keeps all messages, and the next Kafka client gets the"
+                                + " queues of all copies as partitions: " + unpinCommand("", topic));
             }
         });
     }
@@ -201,8 +210,9 @@ final class StoredDataHealthCheck {
                         topic,
                         "Broker group " + host + " has partitions of topic " + topic + ", but their owner "
                                 + absent.get(0) + " does not have that topic.",
-                        "Export the messages that you need. Then delete these partitions: argosy topic delete --broker-group "
-                                + host + " " + ShellQuoting.quoteLastArgument(topic),
+                        "An owner that replaces a lost broker group adopts them within seconds. Otherwise, stop the topic's Kafka"
+                                + " clients, and unpin these partitions, which keeps their messages: "
+                                + unpinCommand("--broker-group " + host + " ", topic),
                         JsonDocuments.newObject().put("brokerGroup", host).put("owner", absent.get(0))));
             } else {
                 absent.stream()
@@ -216,21 +226,29 @@ final class StoredDataHealthCheck {
                     topic,
                     "The partitions of topic " + topic + " in broker group " + String.join(", ", missing)
                             + " are missing.",
-                    "Start or restore that broker group. If it is running, the log of the topic's owner says why it cannot create them.",
+                    "Start or restore that broker group. If it is permanently lost, run 'argosy broker-group forget', and start a new"
+                            + " broker group of its name. If it is running, the log of the topic's owner says why it cannot create them.",
                     JsonDocuments.newObject().put("brokerGroups", String.join(",", missing))));
         }
     }
 
+    private static String unpinCommand(String options, String topic) {
+        return "argosy topic alter --unpin --force " + options + ShellQuoting.quoteLastArgument(topic);
+    }
+
     private void addSplitTopic(
-            HealthIssueKind kind, String adjective, String topic, List<String> brokerGroups, String effect) {
+            HealthIssueKind kind,
+            String adjective,
+            String topic,
+            List<String> brokerGroups,
+            String effect,
+            String remedy) {
         issues.add(new HealthIssue(
                 kind,
                 topic,
                 adjective + " topic " + topic + " exists in broker groups " + String.join(", ", brokerGroups) + ", so "
                         + effect + ".",
-                "Stop the topic's producers and let its consumers finish. Then delete the topic from all"
-                        + " broker groups but one: argosy topic delete --broker-group NAME "
-                        + ShellQuoting.quoteLastArgument(topic),
+                remedy,
                 JsonDocuments.newObject().put("brokerGroups", String.join(",", brokerGroups))));
     }
 

@@ -172,14 +172,14 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
 const noKnownSubscriber = a => (a.moreMayRead ? L('The consumer groups of this topic are unknown.', '哪些消费组在读取尚不清楚。') : noSubscriber(a));
 
 const pin = topic => ({
-  title: say('Pin {t}', '固定 {t}', { t: topic }), text: L('Each queue gets a fixed partition number, so that Kafka clients can use the topic. It can then no longer be drained.', '每个队列获得固定的分区号，Kafka 客户端因此可以使用该主题。此后不能再排空它。'),
+  title: say('Pin {t}', '固定 {t}', { t: topic }), text: L('Each queue gets a fixed partition number, as it does when a Kafka client first uses the topic. It can then no longer be drained.', '每个队列获得固定的分区号，与 Kafka 客户端首次使用该主题时相同。此后不能再排空它。'),
   command: () => ['argosy', 'topic', 'alter', '--pin', ...positional(topic)], verb: L('Pin', '固定'), done: L('Topic pinned.', '已固定。'),
 });
 
 const partitionOr = (q, otherwise) => (q.partition === undefined ? otherwise : `${q.partition} (${q.brokerGroup}:${q.queueId})`);
 
 const unpin = topic => ({
-  title: say('Unpin {t}', '取消固定 {t}', { t: topic }), text: L('The topic can then be drained. Stop its Kafka clients first: their next request pins it again, or is rejected if the topic spans several broker groups.', '之后可以排空该主题。请先停止它的 Kafka 客户端：它们的下一个请求会再次固定该主题；如果主题跨多个 Broker 组，请求会被拒绝。'),
+  title: say('Unpin {t}', '取消固定 {t}', { t: topic }), text: L('The topic can then be drained. Stop its Kafka clients first: their next request pins it again, which can renumber its partitions.', '之后可以排空该主题。请先停止它的 Kafka 客户端：它们的下一个请求会再次固定该主题，分区号可能因此改变。'),
   command: () => ['argosy', 'topic', 'alter', '--unpin', ...positional(topic)], dry: true, notesOnly: true, verb: L('Unpin', '取消固定'), done: L('Topic unpinned.', '已取消固定。'),
 });
 
@@ -511,11 +511,11 @@ const LEFT_SHOWN = 50;
 /** For each kind of item that blocks the removal of a broker group: its description and the remedy. */
 const leftovers = {
   unread: x => (x.group ? [say('Messages of {t} that {g} has not read', '{g} 尚未读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)), g: name(x.group, link('groups', x.group)) }), L('Wait, or skip the messages for this consumer group.', '等待，或让该消费组跳过它们。')]
-    : [say('Messages of {t}, which has no consumer group', '没有消费组读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)) }), L('Consume the messages, or delete the topic in this broker group.', '读取它们，或在此 Broker 组中删除该主题。')]),
+    : [say('Messages of {t}, which has no consumer group', '没有消费组读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)) }), L('Consume the messages with a consumer group, or wait until they expire.', '用消费组读取它们，或等待它们过期。')]),
   unstarted: x => [say('Messages that {g} may need (it reads no existing topic)', '{g} 可能需要的消息：它没有读取任何现有主题', { g: name(x.group, link('groups', x.group)) }), L('Start its consumers, or delete the consumer group.', '启动它的消费者，或删除该消费组。')],
   delayed: x => [L('Delayed messages', '定时消息'), x.until ? say('The last one is due at {at}{more}.', '最后一条于 {at}{more} 到期。', { at: clock(Date.parse(x.until)), more: x.more ? L(' or later', ' 或更晚') : '' }) : L('Wait, or recall them.', '等待，或撤回它们。')],
   transactions: () => [L('Open transactions', '未结束的事务'), L('Wait, or commit or roll them back.', '等待，或结束它们。')],
-  letters: x => [say('Dead-letter messages of {g}', '{g} 的死信', { g: name(x.group, link('dead', x.group)) }), L('Redrive or delete them.', '重新投递，或删除它们。')],
+  letters: x => [say('Dead-letter messages of {g}', '{g} 的死信', { g: name(x.group, link('dead', x.group)) }), L('Redrive them.', '重新投递它们。')],
   fifo_topic: x => [say('FIFO topic {t}, which cannot be moved', '{t} 是顺序主题，不能迁移', { t: name(x.topic, link('topics', x.topic)) }), L('Delete the topic after it has been consumed.', '读完后删除它。')],
   compacted_topic: x => [say('Compacted topic {t}, which cannot be moved', '{t} 是压实主题，不能迁移', { t: name(x.topic, link('topics', x.topic)) }), L('Copy its messages to a new topic, and delete it.', '把它的消息复制到新主题，然后删除它。')],
   pinned_topic: x => [say('Topic {t}, which a Kafka client has pinned', '{t} 已被 Kafka 客户端固定', { t: name(x.topic, link('topics', x.topic)) }), L('Let its consumers finish, stop its Kafka clients, unpin the topic on its page, and drain again.', '等消费者读完后，停止它的 Kafka 客户端，在主题页面取消固定，然后再次排空。')],

@@ -111,7 +111,8 @@ public record GroupOffsets(
         }
         try {
             TopicView topic = access.requireAuthorizedTopic(caller, use, queue.topic());
-            LocalPartitions local = LocalPartitions.of(brokerGroup, topic);
+            LocalPartitions local =
+                    use == Use.LOOK_UP ? partitionsForLookups(topic) : LocalPartitions.of(brokerGroup, topic);
             // After a restore, the partition's broker group can be unknown. A missing offset would reset the client's
             // position.
             if (local.isElsewhere(queue.index())) {
@@ -165,7 +166,10 @@ public record GroupOffsets(
         table.unreadByTopic(group).forEach((topicId, started) -> {
             String topic = access.topics().nameOf(topicId);
             if (mayLookUp(caller, topic)) {
-                storedPartitions(topic)
+                access.topics()
+                        .topic(topic)
+                        .map(this::partitionsForLookups)
+                        .orElse(LocalPartitions.NONE)
                         .partitionsOf(started.stream().mapToInt(queue -> queue.queueId()))
                         .forEach(index -> queues.add(new PartitionName(topic, index)));
             }
@@ -179,6 +183,13 @@ public record GroupOffsets(
         offsets.forEach((partition, offset) ->
                 byQueue.put(storedPartitions(partition.topic()).queueOf(partition), offset));
         return byQueue;
+    }
+
+    /** Other protocols can have committed offsets in a spread topic that no Kafka client has used yet. */
+    private LocalPartitions partitionsForLookups(TopicView topic) {
+        return topic.pinned()
+                ? LocalPartitions.of(brokerGroup, topic)
+                : locator(clusterView()).partitionsForLookups(topic.name());
     }
 
     private LocalPartitions storedPartitions(String name) {
@@ -212,7 +223,7 @@ public record GroupOffsets(
         queues.stream().collect(Collectors.groupingBy(PartitionName::topic)).forEach((name, ofTopic) -> {
             TopicLocation location = rejection(caller, use, name)
                     .map(error -> TopicLocation.failed(name, error))
-                    .orElseGet(() -> locator.locate(name));
+                    .orElseGet(() -> locator.locate(name).forWrites());
             ofTopic.forEach(queue -> location.errorOf(queue.index())
                     .or(() -> foreignTopicError(location, queue.index()))
                     .or(() -> Optional.of(unknown).filter(any -> !location.hasPartition(queue.index())))
@@ -234,7 +245,12 @@ public record GroupOffsets(
     }
 
     TopicLocator locator(ClusterView view) {
-        return new TopicLocator(brokerGroup, cluster.get().flatMap(BrokerGroupCluster::ownUuid), access.topics(), view);
+        return new TopicLocator(
+                brokerGroup,
+                cluster.get().flatMap(BrokerGroupCluster::ownUuid),
+                access.topics(),
+                features.current(),
+                view);
     }
 
     ClusterView clusterView() {

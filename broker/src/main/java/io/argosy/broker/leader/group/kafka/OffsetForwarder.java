@@ -308,7 +308,9 @@ final class OffsetForwarder {
 
         /** A lookup in a topic without a location must be retried, because one of the copies may have an offset. */
         private TopicLocation hostOf(ClusterView view, String topic) {
-            TopicLocation location = locate(view, topic);
+            TopicLocation location = kind == Kind.COMMIT || kind == Kind.STAGE
+                    ? locate(view, topic).forWrites()
+                    : locate(view, topic);
             return location.error()
                     .filter(error -> kind.isLookup())
                     .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
