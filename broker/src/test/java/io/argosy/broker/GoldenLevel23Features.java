@@ -57,6 +57,8 @@ final class GoldenLevel23Features {
                 DeleteBefore.Cause.SPACE,
                 List.of(new DeleteBefore.Gap(cutId, 0, 1, 2)),
                 List.of(cutId)));
+        GoldenBranches.writeDiscarded(
+                writer, cluster.broker(cluster.awaitLeader()).leader().state());
     }
 
     private static int createTopicWithThreeMessages(GoldenWriter writer, LocalCluster cluster, String topic)
@@ -91,5 +93,6 @@ final class GoldenLevel23Features {
         assertThat(List.of(0L, 1L, 2L)).map(progress::isAcked).containsExactly(false, true, false);
         assertThat(state.consumerGroups().messagesDeletedWithoutConsumerGroup(idOf(state, CUT_TOPIC)))
                 .isOne();
+        GoldenBranches.assertDiscardedIn(state);
     }
 }

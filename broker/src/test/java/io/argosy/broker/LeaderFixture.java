@@ -371,6 +371,7 @@ public final class LeaderFixture {
                 access,
                 new BranchParticipant(
                         state.transactions().branches(),
+                        features,
                         new BranchRouter("g1", Optional::empty, () -> true, proposer),
                         InstantSource.fixed(Instant.EPOCH)),
                 Runnable::run);

@@ -104,6 +104,11 @@ public record ReplicatedState(
         queues.onTrim(backup::onLogTrimmed);
         var transactions = new ProducerTransactionTable(store, queues, progress);
         directory.setCoordinatorListener(transactions::abortAndForgetAll);
+        directory.setClaimListener(logIndex -> {
+            if (features.isOn(Feature.COORDINATOR_FENCING)) {
+                transactions.branches().fence(logIndex);
+            }
+        });
         RestoreApplier restores = new RestoreApplier(store, topics, progress, backup, queues, transactions, features);
         transactions.branches().setLossMillis(restores::lossMillis);
         pendingTable.setTicketNumbering(restores::tickets);

@@ -447,7 +447,8 @@ public final class BrokerGroupCluster {
                                     !state.features().isNewCluster(),
                                     state.features().clusterId(),
                                     leaderCandidates,
-                                    state.features().current()),
+                                    state.features().current(),
+                                    state.transactions().branches().ofEarlierEpochs()),
                             dependencies.workers);
         });
     }

@@ -42,6 +42,7 @@ public interface BrokerGroupNetwork {
     /**
      * @param topics by name; empty if the caller has them
      * @param upgraded whether the cluster has run a feature level below 22
+     * @param earlierBranches the open branches that began before the latest claim of the directory was stored
      */
     record Report(
             BrokerGroup group,
@@ -51,7 +52,8 @@ public interface BrokerGroupNetwork {
             boolean upgraded,
             UUID clusterId,
             Set<String> leaderCandidates,
-            int featureLevel) {
+            int featureLevel,
+            List<BranchCommand> earlierBranches) {
 
         public Report(
                 BrokerGroup group,
@@ -66,7 +68,8 @@ public interface BrokerGroupNetwork {
                     false,
                     FeatureLevel.LEGACY_CLUSTER_ID,
                     Set.of(),
-                    Feature.LEVEL_SUPPORTED);
+                    Feature.LEVEL_SUPPORTED,
+                    List.of());
         }
 
         Stream<LeaderPlanner.Group> toPlannerGroup() {

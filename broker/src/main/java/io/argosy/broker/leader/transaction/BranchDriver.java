@@ -3,10 +3,12 @@ package io.argosy.broker.leader.transaction;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.broker.state.transaction.BranchCommand.Step;
 import io.argosy.broker.state.transaction.DistributedTransaction;
 import io.argosy.broker.state.transaction.DistributedTransactionTable;
+import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.broker.state.transaction.TransactionOutcome.Status;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -35,6 +37,7 @@ public final class BranchDriver {
     /** Covers an election, and is shorter than the request timeouts of clients. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(3);
 
+    private final ProducerTransactionTable transactions;
     private final DistributedTransactionTable table;
     private final BranchRouter router;
     private final MonotonicScheduler timers;
@@ -43,12 +46,13 @@ public final class BranchDriver {
     private final Map<Long, Delivery> deliveriesByBeginIndex = new ConcurrentHashMap<>();
 
     BranchDriver(
-            DistributedTransactionTable table,
+            ProducerTransactionTable transactions,
             BranchRouter router,
             MonotonicScheduler timers,
             InstantSource clock,
             LongSupplier randomLongs) {
-        this.table = table;
+        this.transactions = transactions;
+        this.table = transactions.distributed();
         this.router = router;
         this.timers = timers;
         this.clock = clock;
@@ -133,7 +137,7 @@ public final class BranchDriver {
                 } else if (calling.add(name)) {
                     var step = BranchCommand.of(
                             clock.millis(),
-                            ending.commits() ? Step.COMMIT : Step.ABORT,
+                            stepFor(name),
                             ending.claim(),
                             router.ownName(),
                             ending.beginIndex(),
@@ -148,11 +152,21 @@ public final class BranchDriver {
             finishIfConfirmed();
         }
 
+        /** The broker group from whose backup this one was restored may still be running, and commit what the restore has aborted. */
+        private Step stepFor(String participant) {
+            if (ending.commits()) {
+                return Step.COMMIT;
+            }
+            return transactions.predatesRestore(ending) && router.isOnWith(Feature.COORDINATOR_FENCING, participant)
+                    ? Step.DISCARD
+                    : Step.ABORT;
+        }
+
         void confirm(String name, Status status) {
             if (status == Status.FENCED && ending.commits()) {
                 split = true;
                 log.warn(
-                        "a committed Kafka transaction may be split, because a participant was restored or forgotten transactionalId={} brokerGroup={}",
+                        "a committed Kafka transaction may be split, because a participant was restored or forgotten, or has aborted its branch transactionalId={} brokerGroup={}",
                         id(),
                         name);
             }

@@ -6,6 +6,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.transaction.BranchCommand;
@@ -68,8 +69,26 @@ public final class BranchRouter {
 
     /** Returns a future of whether no responsive broker group knows a later coordinator. Ask it before a fatal error. */
     public CompletableFuture<Boolean> confirmCoordinator() {
-        return survey().thenApply(view ->
-                isCoordinator() && view.directory().coordinator().stream().allMatch(listing -> isSelf(listing.uuid())));
+        return survey().thenApply(view -> isLatestCoordinator());
+    }
+
+    /** Like {@link #isCoordinator}, but also false if a survey has shown a later claim, which is not stored yet. */
+    boolean isLatestCoordinator() {
+        return isCoordinator()
+                && view().directory().merge(stored()).latestClaim().stream().allMatch(claim -> isSelf(claim.uuid()));
+    }
+
+    /** Returns whether the stored directory has a later claim than that of the named broker group. */
+    boolean isFormerCoordinator(String name) {
+        return stored().latestClaim().stream().anyMatch(claim -> !claim.name().equals(name));
+    }
+
+    ClusterView view() {
+        return cluster.get().map(BrokerGroupCluster::view).orElse(ClusterView.ALONE);
+    }
+
+    BrokerGroupDirectory stored() {
+        return cluster.get().map(BrokerGroupCluster::stored).orElse(BrokerGroupDirectory.EMPTY);
     }
 
     boolean isSelf(UUID uuid) {
@@ -78,12 +97,11 @@ public final class BranchRouter {
 
     /** Uses only the stored directory, so that each later leader knows the coordinator of each branch. */
     Optional<String> coordinator() {
-        return cluster.get().flatMap(all -> all.stored().coordinator()).map(Listing::name);
+        return stored().coordinator().map(Listing::name);
     }
 
     boolean isStoredPeer(String name) {
-        return cluster.get().stream()
-                .flatMap(all -> all.stored().listings().stream())
+        return stored().listings().stream()
                 .anyMatch(listing -> !listing.removed() && listing.name().equals(name));
     }
 
@@ -102,8 +120,7 @@ public final class BranchRouter {
     }
 
     private List<Listing> listingsOf(String name) {
-        return cluster.get().stream()
-                .flatMap(all -> all.view().directory().merge(all.stored()).listings().stream())
+        return view().directory().merge(stored()).listings().stream()
                 .filter(listing -> listing.name().equals(name))
                 .toList();
     }
@@ -152,7 +169,7 @@ public final class BranchRouter {
                 .orElseGet(() -> completedFuture(BranchOutcome.PENDING));
     }
 
-    private CompletableFuture<ClusterView> survey() {
+    CompletableFuture<ClusterView> survey() {
         return cluster.get().map(BrokerGroupCluster::survey).orElseGet(() -> completedFuture(ClusterView.ALONE));
     }
 }

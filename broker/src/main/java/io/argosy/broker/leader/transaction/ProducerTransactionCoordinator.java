@@ -59,12 +59,18 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     private final FeatureLevel features;
     private final LongSupplier randomLongs;
     private final BranchDriver driver;
+    private final CoordinatorRoleCheck role;
+    private final InitializationGate gate;
 
     // Only abortExpired uses the following fields.
     private final Map<Long, Long> deadlineNanosByBeginIndex = new HashMap<>();
     private long deadlinesTerm;
 
-    ProducerTransactionCoordinator(TransactionService.Dependencies dependencies, BranchDriver driver) {
+    ProducerTransactionCoordinator(
+            TransactionService.Dependencies dependencies,
+            BranchDriver driver,
+            CoordinatorRoleCheck role,
+            InitializationGate gate) {
         ReplicatedState state = dependencies.state();
         this.groups = dependencies.groups();
         this.proposer = dependencies.proposer();
@@ -77,6 +83,8 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
         this.features = state.features();
         this.randomLongs = dependencies.randomLongs();
         this.driver = driver;
+        this.role = role;
+        this.gate = gate;
     }
 
     @Override
@@ -87,6 +95,7 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
     @Override
     public void init(Caller caller, Claim claim, int timeoutMillis, Completion<TransactionOutcome> completion) {
         serve(caller, claim, completion, () -> {
+            gate.admit(claim.transactionalId());
             long userHash = PublishRecords.hashOfUser(caller.identity().user());
             var command = TransactionCommand.init(nowMillis(), claim, newProducerId(), timeoutMillis, userHash);
             propose(caller, command, outcome -> outcome.complete(completion));
@@ -265,13 +274,23 @@ public final class ProducerTransactionCoordinator implements ProducerTransaction
             return;
         }
         var unused = driver.awaitEnd(claim.transactionalId())
-                .thenAccept(status -> {
-                    // A cancelled EndTxn of the old protocol could end the next transaction.
-                    if (status == TransactionOutcome.Status.PENDING || request.isCancelled()) {
+                .thenCompose(status -> {
+                    if (status == TransactionOutcome.Status.PENDING) {
                         throw BrokerError.retryLater(
                                 "the producer's last transaction waits for another broker group; see 'argosy txn list'");
                     }
-                    action.run();
+                    return role.isCoordinator();
+                })
+                .thenAccept(isCoordinator -> {
+                    if (!isCoordinator) {
+                        request.notLeader();
+                    } else if (request.isCancelled()) {
+                        // A cancelled EndTxn of the old protocol could end the next transaction.
+                        throw BrokerError.retryLater(
+                                "the client gave up while the request waited for another broker group");
+                    } else {
+                        action.run();
+                    }
                 })
                 .exceptionally(failure -> {
                     if (failure.getCause() instanceof BrokerError error) {

@@ -39,21 +39,27 @@ public final class TransactionService implements TransactionAborter {
     private final BranchRouter router;
     private final BranchDriver driver;
     private final BranchParticipant participant;
+    private final CoordinatorRoleCheck role;
+    private final InitializationGate gate;
     private final ProducerTransactionCoordinator coordinator;
 
     public TransactionService(Dependencies dependencies) {
         this.dependencies = dependencies;
         GroupCoordinator groups = dependencies.groups;
-        distributed = dependencies.state.transactions().distributed();
+        ReplicatedState state = dependencies.state;
+        distributed = state.transactions().distributed();
         router = new BranchRouter(
                 groups.offsets().brokerGroup(),
                 groups.offsets().cluster(),
                 groups::isCoordinatingBrokerGroup,
                 dependencies.proposer);
         driver = new BranchDriver(
-                distributed, router, dependencies.timers, dependencies.clock, dependencies.randomLongs);
-        participant = new BranchParticipant(dependencies.state.transactions().branches(), router, dependencies.clock);
-        coordinator = new ProducerTransactionCoordinator(dependencies, driver);
+                state.transactions(), router, dependencies.timers, dependencies.clock, dependencies.randomLongs);
+        participant =
+                new BranchParticipant(state.transactions().branches(), state.features(), router, dependencies.clock);
+        role = new CoordinatorRoleCheck(state.directory(), router, dependencies.timers);
+        gate = new InitializationGate(state.transactions(), router, dependencies.timers);
+        coordinator = new ProducerTransactionCoordinator(dependencies, driver, role, gate);
         groups.setJoiner(join -> participant.join(join.claim(), join.step() == BranchCommand.Step.BEGIN_AND_JOIN));
     }
 
@@ -63,6 +69,10 @@ public final class TransactionService implements TransactionAborter {
 
     public BranchDriver driver() {
         return driver;
+    }
+
+    public InitializationGate gate() {
+        return gate;
     }
 
     public BranchParticipant participant() {
@@ -84,7 +94,9 @@ public final class TransactionService implements TransactionAborter {
         coordinator.abortExpired(nowNanos);
         boolean serving = isServing();
         driver.poll(serving);
+        gate.poll();
         if (serving) {
+            role.poll();
             participant.poll(nowNanos);
         }
     }
@@ -105,6 +117,7 @@ public final class TransactionService implements TransactionAborter {
         return switch (step.step()) {
             case JOIN, BEGIN_AND_JOIN -> join(step);
             case COMMIT, ABORT -> router.propose(step);
+            case DISCARD -> participant.discard(step);
             case ASK -> ask(step);
             case REQUEST_ABORT -> abortUnlessDecided(step).thenCompose(done -> ask(step));
             case REPORT_LOSS -> confirmed(() -> abortJoinedBefore(step));

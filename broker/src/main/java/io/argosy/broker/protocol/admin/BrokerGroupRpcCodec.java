@@ -91,6 +91,7 @@ final class BrokerGroupRpcCodec {
                     .setAdminHost(admin.host())
                     .setAdminPort(admin.port());
         }
+        report.earlierBranches().forEach(branch -> response.addEarlierBranches(ByteString.copyFrom(branch.encode())));
         report.topics().orElse(Map.of()).forEach((name, topic) -> {
             var encoded = response.addTopicsBuilder()
                     .setName(name)
@@ -232,7 +233,10 @@ final class BrokerGroupRpcCodec {
                         ? FeatureLevel.LEGACY_CLUSTER_ID
                         : UUID.fromString(response.getClusterUuid()),
                 Set.copyOf(response.getLeaderCandidatesList()),
-                response.getFeatureLevel());
+                response.getFeatureLevel(),
+                response.getEarlierBranchesList().stream()
+                        .map(bytes -> BranchCommand.decode(bytes.asReadOnlyByteBuffer()))
+                        .toList());
     }
 
     static BranchOutcome decode(BranchStepResponse response) {

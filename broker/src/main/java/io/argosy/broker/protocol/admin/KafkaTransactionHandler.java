@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.transaction.BranchRouter;
+import io.argosy.broker.leader.transaction.InitializationGate.AwaitedBranch;
 import io.argosy.broker.leader.transaction.TransactionService;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -21,6 +22,7 @@ import io.argosy.proto.v1.ListTransactionsResponse;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +74,35 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
             response.addKafkaTransactions(listed);
         }
         return all.hasNext();
+    }
+
+    /**
+     * Returns the transactions of former coordinators that the caller may see, and for which new producers wait. It omits those of a
+     * predecessor with this broker group's name, which end within seconds.
+     */
+    List<KafkaTransaction> awaited(int limit) {
+        TransactionService service = dependencies.leader().transactions();
+        if (!service.participant().router().isCoordinator()) {
+            return List.of();
+        }
+        Map<KafkaTransaction, KafkaTransaction.Builder> withParticipants = new LinkedHashMap<>();
+        for (AwaitedBranch branch : service.gate().awaitedBranches()) {
+            BranchCommand open = branch.open();
+            String id = open.claim().transactionalId();
+            if (view().canSee(id) && !open.brokerGroup().equals(dependencies.groupName())) {
+                var transaction = KafkaTransaction.newBuilder()
+                        .setTransactionalId(id)
+                        .setBeginIndex(open.beginIndex())
+                        .setCoordinator(open.brokerGroup());
+                withParticipants
+                        .computeIfAbsent(transaction.build(), KafkaTransaction::toBuilder)
+                        .addParticipants(branch.participant());
+            }
+        }
+        return withParticipants.values().stream()
+                .limit(limit)
+                .map(KafkaTransaction.Builder::build)
+                .toList();
     }
 
     private KafkaTransaction describeEnding(DistributedTransaction ending) {
@@ -168,17 +199,13 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
                 .filter(producer -> producer.state() == TransactionalProducer.State.OPEN)
                 .filter(producer -> selects(request, producer.claim(), producer.beginIndex()));
         if (found.isEmpty()) {
-            endWithoutOthers(request)
-                    .ifPresentOrElse(
-                            ended -> {
-                                var unused = ended.thenAccept(status -> call.end(
-                                        status == TransactionOutcome.Status.PENDING ? UNCONFIRMED : AdminResponses.OK));
-                            },
-                            () -> call.end(findBranch(request)
-                                    .map(branch -> AdminResponses.notFound(
-                                            "this is only a branch; abort the transaction on its coordinator, broker group "
-                                                    + branch.brokerGroup()))
-                                    .orElse(NOT_OPEN)));
+            var unused = endWithoutOthers(request)
+                    .thenAccept(status -> call.end(
+                            switch (status) {
+                                case PENDING -> UNCONFIRMED;
+                                case NOT_OPEN -> notAbortable(request);
+                                default -> AdminResponses.OK;
+                            }));
             return;
         }
         dependencies
@@ -197,25 +224,35 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
                 });
     }
 
-    /** Ends what waits for a broker group that the cluster does not have. Returns empty if the request selects nothing like that. */
-    private Optional<CompletableFuture<TransactionOutcome.Status>> endWithoutOthers(FinishTransactionRequest request) {
+    /** Ends what waits for a former coordinator, or for a broker group that the cluster does not have. Otherwise, the status is NOT_OPEN. */
+    private CompletableFuture<TransactionOutcome.Status> endWithoutOthers(FinishTransactionRequest request) {
         TransactionService service = dependencies.leader().transactions();
         BranchRouter router = service.participant().router();
         ProducerTransactionTable table = dependencies.state().transactions();
-        return findBranch(request)
-                .filter(branch -> router.isUnknown(branch.brokerGroup()))
-                .map(service.participant()::abort)
+        return branches(request)
+                .filter(service.participant()::isAbortable)
+                .findFirst()
+                .map(service.participant()::abortUnlessCoordinated)
                 .or(() -> table.distributed()
                         .findEnding(request.getTransactionalId())
                         .filter(ending -> selects(request, ending.claim(), ending.beginIndex())
                                 && ending.participants().keySet().stream().anyMatch(router::isUnknown))
-                        .map(service.driver()::abandonUnknownParticipants));
+                        .map(service.driver()::abandonUnknownParticipants))
+                .orElseGet(() -> CompletableFuture.completedFuture(TransactionOutcome.Status.NOT_OPEN));
     }
 
-    private Optional<BranchCommand> findBranch(FinishTransactionRequest request) {
+    private AdminStatus notAbortable(FinishTransactionRequest request) {
+        return branches(request)
+                .findFirst()
+                .map(branch -> AdminResponses.notFound(
+                        "this is only a branch; abort the transaction on its coordinator, broker group "
+                                + branch.brokerGroup()))
+                .orElse(NOT_OPEN);
+    }
+
+    private Stream<BranchCommand> branches(FinishTransactionRequest request) {
         return dependencies.state().transactions().branches().all().stream()
-                .filter(branch -> selects(request, branch.claim(), branch.beginIndex()))
-                .findFirst();
+                .filter(branch -> selects(request, branch.claim(), branch.beginIndex()));
     }
 
     private static boolean selects(FinishTransactionRequest request, TransactionCommand.Claim claim, long beginIndex) {

@@ -43,6 +43,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                     .ifPresent(message -> response.addTransactions(toProto(message, nowMillis, parked, redaction)));
             return true;
         });
+        response.addAllAwaitedTransactions(kafka(call).awaited(limit));
         boolean moreKafka = kafka(call).addTo(response, limit) && !request.getParked();
         response.setStatus(
                 moreKafka && !more[0]

@@ -73,10 +73,16 @@ public record BrokerGroupDirectory(List<Listing> listings) {
     }
 
     /** Returns the broker group with the highest epoch, even if it was removed. */
-    Optional<Listing> latestClaim() {
+    public Optional<Listing> latestClaim() {
         return listings.stream()
                 .max(Comparator.comparingLong(Listing::epoch).thenComparing(Listing::uuid))
                 .filter(listing -> listing.epoch != NO_EPOCH);
+    }
+
+    /** Returns whether the latest claims of both directories are the same, or both have none. */
+    public boolean hasSameClaimAs(BrokerGroupDirectory other) {
+        return highestEpoch() == other.highestEpoch()
+                && latestClaim().map(Listing::uuid).equals(other.latestClaim().map(Listing::uuid));
     }
 
     /** Returns the latest claim if its broker group, or a replacement with the same name, is still in the cluster. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongConsumer;
 
 /**
  * This broker group's copy of the directory. It is stored in {@link Family#META} under {@code directory}, as a
@@ -27,6 +28,7 @@ public final class DirectoryTable implements CommandApplier {
     }
 
     private CoordinatorListener listener = (logIndex, entryTimeMillis) -> {};
+    private LongConsumer claimListener = logIndex -> {};
     private volatile Optional<MergeDirectory> stored = Optional.empty();
     private boolean changed;
 
@@ -37,6 +39,11 @@ public final class DirectoryTable implements CommandApplier {
     /** Call it before the first entry is applied. */
     public void setCoordinatorListener(CoordinatorListener listener) {
         this.listener = listener;
+    }
+
+    /** The listener gets the index of each entry that changes the latest claim. Call this before the first entry is applied. */
+    public void setClaimListener(LongConsumer listener) {
+        claimListener = listener;
     }
 
     /** Returns whether the broker group has never known another. */
@@ -120,6 +127,9 @@ public final class DirectoryTable implements CommandApplier {
         BrokerGroupDirectory merged = before.merge(command.directory());
         stored = Optional.of(new MergeDirectory(entryTimeMillis, command.owner(), merged));
         changed = true;
+        if (!merged.hasSameClaimAs(before)) {
+            claimListener.accept(entry.index());
+        }
         // The command can also have the owner's next claim. After a hand-over, the owner has its predecessor's name.
         var others = new BrokerGroupDirectory(merged.listings().stream()
                 .filter(listing -> !listing.uuid().equals(command.owner()))

@@ -246,6 +246,8 @@ public enum Feature {
     SKIP_FLOORS(23, "consumers skip only deletions that were counted as a loss"),
     /** A participant can ask the coordinator to abort a Kafka transaction. An older coordinator would reject the request. */
     ABORT_REQUESTS(23, "a Kafka transaction across broker groups is aborted when its records must be deleted"),
+    /** A participant opens no branch of a replaced coordinator, and remembers the branches that it has aborted without their coordinator. */
+    COORDINATOR_FENCING(23, "a replaced coordinator of Kafka transactions is fenced"),
     /** A full storage replaces acknowledged and aborted messages by gaps, and keeps the unread messages between them. */
     FINISHED_MESSAGE_GAPS(23, "a full storage deletes acknowledged messages behind an unacknowledged one"),
     /** A retry topic is deleted, restored and purged with its consumer group. An older replica would keep it. */

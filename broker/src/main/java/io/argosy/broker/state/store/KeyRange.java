@@ -83,6 +83,8 @@ public enum KeyRange {
     BRANCHES(Family.RECENT_IDS, prefix(0x91), 22, "BranchTable"),
     BRANCH_END_INDEXES(Family.RECENT_IDS, prefix(0x92), 22, "BranchTable"),
     FIRST_BRANCH_INDEX(Family.RECENT_IDS, key(0x93), 22, "ProducerTransactionTable"),
+    BRANCH_FENCE_INDEX(Family.RECENT_IDS, key(0x9e), 23, "BranchTable"),
+    DISCARDED_BRANCHES(Family.RECENT_IDS, prefix(0x9f), 23, "DiscardedBranches"),
 
     PRODUCER_SEQUENCES(Family.PRODUCERS, below(highestBytes(17)), 1, "ProducerSequenceStore"),
     MULTI_QUEUE_SEQUENCES(Family.PRODUCERS, numbersAfter(highestBytes(17)), 14, "ProducerSequenceStore"),

@@ -36,7 +36,7 @@ public record BranchCommand(
         List<QueueChange> offsets)
         implements Command {
 
-    /** The codes are stored. A participant executes OPEN, STAGE, COMMIT and ABORT, and the coordinator executes the others. */
+    /** The codes are stored. A participant executes OPEN, STAGE, COMMIT, ABORT and DISCARD, and the coordinator executes the others. */
     public enum Step {
         JOIN(0),
         /** Like JOIN, but begins a transaction if none is open (KIP-890). */
@@ -55,7 +55,12 @@ public record BranchCommand(
         /** Aborts the open transactions that the participant joined before it lost entries. It is not stored. */
         REPORT_LOSS(9),
         /** Like ASK, but first aborts the transaction unless it is decided. The participant must delete its records. It is not stored. */
-        REQUEST_ABORT(10);
+        REQUEST_ABORT(10),
+        /**
+         * Like ABORT, but the coordinator that began the transaction may still commit it, so the participant remembers the branch. Its
+         * outcome is NOT_OPEN if the branch has ended in another way.
+         */
+        DISCARD(11);
 
         private final byte code;
 

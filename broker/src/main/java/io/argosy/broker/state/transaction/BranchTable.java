@@ -8,6 +8,7 @@ import io.argosy.broker.state.transaction.TransactionOutcome.Status;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -28,11 +29,14 @@ public final class BranchTable {
     private final StoreWriteBuffer writes;
     private final Map<Long, BranchCommand> byProducerId = new ConcurrentSkipListMap<>();
     private final AtomicLongArray endIndexes = new AtomicLongArray(END_SLOTS);
+    private final DiscardedBranches discarded;
+    private volatile long fenceIndex;
     private LongSupplier lossMillis = () -> 0;
 
     BranchTable(OpenTransactions open, StoreWriteBuffer writes) {
         this.open = open;
         this.writes = writes;
+        this.discarded = new DiscardedBranches(writes);
     }
 
     /** Call it before the first entry is applied. */
@@ -45,9 +49,32 @@ public final class BranchTable {
         return lossMillis.getAsLong();
     }
 
-    /** Returns a number that changes whenever a branch of the producer is ended, even one that is not open yet. */
+    /**
+     * Returns a number that changes whenever a branch of the producer is ended, even one that is not open yet, and with each
+     * {@link #fence}.
+     */
     public long lastEndIndex(Claim claim) {
-        return endIndexes.get(slotOf(claim));
+        return Math.max(endIndexes.get(slotOf(claim)), fenceIndex);
+    }
+
+    /** Rejects the OPEN of every join that has begun, because the entry stores a new coordinator epoch. */
+    public void fence(long logIndex) {
+        fenceIndex = logIndex;
+        writes.put(
+                KeyRange.BRANCH_FENCE_INDEX.start(),
+                ByteBuffer.allocate(8).putLong(logIndex).array());
+    }
+
+    /** Returns the log index of the last {@link #fence}; 0 if there was none. */
+    public long fenceIndex() {
+        return fenceIndex;
+    }
+
+    /** Returns the OPEN of each branch that began before the last {@link #fence}. No further one is added until the next. */
+    public List<BranchCommand> ofEarlierEpochs() {
+        return open.byBeginIndex.headMap(fenceIndex).values().stream()
+                .flatMap(producer -> find(producer.producerId()).stream())
+                .toList();
     }
 
     /** Returns the OPEN of each branch. */
@@ -82,8 +109,11 @@ public final class BranchTable {
         if (open.byProducerId.containsKey(command.claim().producerId())) {
             return isWritable(command) ? Status.DONE : Status.PENDING;
         }
+        if (discarded.contains(command)) {
+            return Status.FENCED;
+        }
         if (command.seenEndIndex() != lastEndIndex(command.claim())) {
-            return Status.PENDING; // The transaction's end may have overtaken the response to the join.
+            return Status.PENDING; // The transaction's end or another coordinator may have overtaken the join.
         }
         TransactionalProducer producer = producerOf(command, logIndex, nowMillis);
         if (!open.hasRoom(producer.userHash(), OpenTransactions.bytesOf(producer))) {
@@ -113,7 +143,15 @@ public final class BranchTable {
         return Status.DONE;
     }
 
-    /** Also succeeds if the branch has ended before, or was never opened. */
+    Status discard(BranchCommand command, long logIndex, long nowMillis) {
+        if (exists(command)) {
+            discarded.add(command, logIndex);
+        }
+        end(command, logIndex, nowMillis);
+        return discarded.contains(command) ? Status.DONE : Status.NOT_OPEN;
+    }
+
+    /** Also succeeds if the branch has ended before, or was never opened, except for the commit of a discarded branch. */
     Status end(BranchCommand command, long logIndex, long nowMillis) {
         boolean commits = command.step() == BranchCommand.Step.COMMIT;
         TransactionalProducer producer = open.byProducerId.get(command.claim().producerId());
@@ -127,10 +165,15 @@ public final class BranchTable {
         writes.put(
                 KeyRange.BRANCH_END_INDEXES.newKey(2).putShort(slot).array(),
                 ByteBuffer.allocate(8).putLong(logIndex).array());
-        return commits && command.lossMillis() != lossMillis() ? Status.FENCED : Status.DONE;
+        boolean mayLackRecords = command.lossMillis() != lossMillis() || discarded.contains(command);
+        return commits && mayLackRecords ? Status.FENCED : Status.DONE;
     }
 
     void reload(StateStore store) {
+        discarded.reload(store);
+        fenceIndex = store.get(KeyRange.BRANCH_FENCE_INDEX)
+                .map(value -> ByteBuffer.wrap(value).getLong())
+                .orElse(0L);
         byProducerId.clear();
         store.scan(KeyRange.BRANCHES, (key, value) -> {
             ByteBuffer in = ByteBuffer.wrap(value);

@@ -85,6 +85,11 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         return producer.issueIndex() > restoreIndex;
     }
 
+    /** Returns whether the transaction began before the last {@link #abortAndForgetAll}. */
+    public boolean predatesRestore(DistributedTransaction transaction) {
+        return transaction.beginIndex() < restoreIndex;
+    }
+
     /** Visits what {@link #find} returns, from an ID on, until the visitor returns false. Blocks on the state store. */
     public void scan(String fromId, Predicate<TransactionalProducer> visitor) {
         ids.scan(fromId, producer -> !isAfterRestore(producer) || visitor.test(producer));
@@ -155,6 +160,7 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
             case OPEN -> BranchOutcome.of(branches.open(command, logIndex, nowMillis));
             case STAGE -> BranchOutcome.of(branches.stage(command, logIndex, nowMillis));
             case COMMIT, ABORT -> BranchOutcome.of(branches.end(command, logIndex, nowMillis));
+            case DISCARD -> BranchOutcome.of(branches.discard(command, logIndex, nowMillis));
             case FINISH, FINISH_SPLIT -> finish(command);
             case ASK, REPORT_LOSS, REQUEST_ABORT ->
                 throw new IllegalArgumentException(command.step() + " is never stored");

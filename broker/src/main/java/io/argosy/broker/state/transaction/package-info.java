@@ -10,6 +10,16 @@
  * (1), claim, broker group, begin index (8), loss time (8), timeout (4), user hash (8), seen end index (8), new producer ID (8), and for
  * STAGE a CONSUME command. A claim is a transactional ID, a producer ID (8) and an epoch (2). A name follows its length (2).
  *
+ * <p>The table shows the next state of a branch. An OPEN is fresh unless an end or a new coordinator epoch has overtaken its join
+ * (docs/adr/0124).
+ *
+ * <pre>
+ * branch      OPEN                  COMMIT               ABORT       DISCARD
+ * absent      open, if it is fresh  absent               absent      absent
+ * open        open                  absent               absent      discarded
+ * discarded   discarded; FENCED     discarded; FENCED    discarded   discarded
+ * </pre>
+ *
  * <p>The rows are in the column family {@code RECENT_IDS}. Those with 0x88 and 0x89 belong to {@code TransactionalRanges}.
  *
  * <pre>
@@ -23,8 +33,10 @@
  * 0x90, begin index (8)                                      claim, begin time (8), user hash (8), state (1), and each
  *                                                            participant's name and loss time (8)
  * 0x91, log index of a branch's OPEN (8)                     time of that entry (8), its command
- * 0x92, low 12 bits of a producer ID (2)                     log index of the last COMMIT or ABORT of a branch (8)
+ * 0x92, low 12 bits of a producer ID (2)                     log index of the last end of a branch (8)
  * 0x93                                                       log index of the first BRANCH command (8)
+ * 0x9e                                                       log index of the last change of the coordinator epoch (8)
+ * 0x9f, log index of a DISCARD (8)                           producer ID (8), epoch (2), begin index (8)
  * </pre>
  */
 @NullMarked

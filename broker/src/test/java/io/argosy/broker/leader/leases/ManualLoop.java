@@ -77,6 +77,11 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
         } while (!tasks.isEmpty());
     }
 
+    /** Lets time pass in which nothing runs, as in a pause of the process. */
+    public void pause(Duration duration) {
+        nanoTime += duration.toNanos();
+    }
+
     /** Lets time pass, with everything that falls due meanwhile. */
     public void advance(Duration duration) {
         runUntilIdle();

@@ -28,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +45,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The broker groups, and a network that delays and loses their requests and responses. An address is a name. */
 final class SimulatedCluster {
@@ -61,6 +63,15 @@ final class SimulatedCluster {
     /** The broker groups that can neither call nor be called by others. Their clients still reach them. */
     final Set<String> isolated = new TreeSet<>();
 
+    /** The leaders that still run after a take-over of their broker group, by UUID. */
+    final Map<UUID, SimulatedLeader> originals = new TreeMap<>();
+
+    /** The leaders whose process is paused, with the client requests that wait for them. */
+    final Map<SimulatedLeader, List<Runnable>> paused = new HashMap<>();
+
+    /** Plants a fault: a leader cannot tell that it was paused. */
+    boolean pauseStopsClock;
+
     int delayedPercent;
     int delayMillisMax = 8000;
     int clockSkewMillis = 1_000_000;
@@ -77,6 +88,9 @@ final class SimulatedCluster {
     /** Lets a test hold back or replace the steps of branches and their outcomes. */
     BiFunction<BranchCommand, Supplier<CompletableFuture<BranchOutcome>>, CompletableFuture<BranchOutcome>>
             interceptStep = (step, call) -> call.get();
+
+    /** Lets a test change the reports that broker groups receive. */
+    UnaryOperator<Report> alterReport = UnaryOperator.identity();
 
     Consumer<SimulatedLeader> onStart = leader -> {};
     private final VirtualTime time = new VirtualTime();
@@ -116,9 +130,16 @@ final class SimulatedCluster {
         FORCED_RECOVERY
     }
 
-    /** Replaces a broker group by one with its log up to the index. */
+    /**
+     * Replaces a broker group by one with its log up to the index. After a take-over, the previous leader continues until
+     * {@link #stopOriginal}, unless it was stopped before. A hand-over fences it first, and a forced recovery follows its loss.
+     */
     SimulatedLeader restore(SimulatedLeader previous, Restore kind, int lastIndex) {
-        stop(previous.name);
+        if (kind == Restore.TAKE_OVER && leaders.remove(previous.name, previous)) {
+            originals.put(previous.uuid, previous);
+        } else {
+            stop(previous.name);
+        }
 
         boolean forced = kind == Restore.FORCED_RECOVERY;
         var leader = new SimulatedLeader(
@@ -159,9 +180,37 @@ final class SimulatedCluster {
 
     /** Returns the leader that a request for the broker group reaches, which may be a deposed one. */
     Optional<SimulatedLeader> reach(String name) {
-        return misdirectedPercent > 0 && random.nextInt(100) < misdirectedPercent
+        Optional<SimulatedLeader> reached = misdirectedPercent > 0 && random.nextInt(100) < misdirectedPercent
                 ? running.stream().filter(leader -> leader.name.equals(name)).findFirst()
                 : Optional.ofNullable(leaders.get(name));
+        return reached.filter(leader -> !paused.containsKey(leader));
+    }
+
+    /** An original has other addresses than its replacement, and only those who know its UUID use them. */
+    Optional<SimulatedLeader> reach(String name, UUID uuid) {
+        SimulatedLeader original = originals.get(uuid);
+        return original == null ? reach(name) : Optional.of(original).filter(leader -> !paused.containsKey(leader));
+    }
+
+    boolean isOriginal(SimulatedLeader leader) {
+        return leader.equals(originals.get(leader.uuid));
+    }
+
+    /** The original reads the seal of the take-over in its backup store. */
+    void stopOriginal(SimulatedLeader original) {
+        originals.remove(original.uuid);
+        original.deposed = true;
+        original.replica.raft.pauseCommits();
+        running.remove(original);
+    }
+
+    void pause(SimulatedLeader leader) {
+        paused.putIfAbsent(leader, new ArrayList<>());
+    }
+
+    /** The leader serves the waiting requests before any of its timers runs. */
+    void resume(SimulatedLeader leader) {
+        Objects.requireNonNullElse(paused.remove(leader), List.<Runnable>of()).forEach(Runnable::run);
     }
 
     long millis() {
@@ -189,7 +238,7 @@ final class SimulatedCluster {
             stopped.deposed = true;
             stopped.replica.raft.pauseCommits();
         }
-        running.removeIf(leader -> leader.name.equals(name));
+        running.removeIf(leader -> leader.name.equals(name) && !isOriginal(leader));
     }
 
     void refreshRoutes(SimulatedLeader leader) {
@@ -215,7 +264,13 @@ final class SimulatedCluster {
     void run(int millis) {
         for (long passed = 0; passed < millis; passed += TICK.toMillis()) {
             time.runUntil(time.nanos() + TICK.toNanos());
-            List.copyOf(running).forEach(leader -> leader.loop.advance(TICK));
+            for (SimulatedLeader leader : List.copyOf(running)) {
+                if (!paused.containsKey(leader)) {
+                    leader.loop.advance(TICK);
+                } else if (!pauseStopsClock) {
+                    leader.loop.pause(TICK);
+                }
+            }
         }
     }
 
@@ -238,7 +293,7 @@ final class SimulatedCluster {
             @Override
             public CompletableFuture<BranchOutcome> executeBranchStep(String address, UUID target, BranchCommand step) {
                 return interceptStep.apply(
-                        step, () -> call(caller, address, leader -> leader.transactions.execute(target, step)));
+                        step, () -> call(caller, address, target, leader -> leader.transactions.execute(target, step)));
             }
 
             @Override
@@ -254,8 +309,9 @@ final class SimulatedCluster {
                 return call(
                         caller,
                         address,
+                        survey.target(),
                         leader -> fault != PlantedFault.CALLER_NOT_STORED
-                                ? leader.cluster.report(survey)
+                                ? leader.cluster.report(survey).thenApply(alterReport)
                                 : leader.cluster
                                         .report(new Survey(survey.target(), BrokerGroupDirectory.EMPTY, 0, 0))
                                         .thenApply(report -> new Report(
@@ -283,7 +339,8 @@ final class SimulatedCluster {
 
             @Override
             public CompletableFuture<List<ForwardedBatch.Result>> forward(String address, ForwardedBatch batch) {
-                return call(caller, address, leader -> leader.coordinator.execute(withFault(batch, leader)));
+                return call(
+                        caller, address, batch.host(), leader -> leader.coordinator.execute(withFault(batch, leader)));
             }
         };
     }
@@ -309,13 +366,24 @@ final class SimulatedCluster {
 
     private <R> CompletableFuture<R> call(
             SimulatedLeader caller, String address, Function<SimulatedLeader, CompletableFuture<R>> handler) {
+        return call(caller, address, new UUID(0, 0), handler);
+    }
+
+    private <R> CompletableFuture<R> call(
+            SimulatedLeader caller,
+            String address,
+            UUID target,
+            Function<SimulatedLeader, CompletableFuture<R>> handler) {
         CompletableFuture<R> response = new CompletableFuture<>();
         Runnable fail = () -> response.completeExceptionally(BrokerError.retryLater("no response"));
         after(TIMEOUT_MILLIS, fail);
-        if (running.contains(caller) && !isolated.contains(caller.name) && !isolated.contains(address)) {
+        if (running.contains(caller)
+                && !paused.containsKey(caller)
+                && !isolated.contains(caller.name)
+                && !isolated.contains(address)) {
             after(
                     delayMillis(),
-                    () -> reach(address)
+                    () -> reach(address, target)
                             .ifPresentOrElse(
                                     leader -> {
                                         var unused = handler.apply(leader)

@@ -5,11 +5,13 @@ import io.argosy.broker.simulation.cluster.TransactionChecker.Transaction;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.transaction.TransactionOutcome.Status;
 import io.argosy.broker.state.transaction.TransactionalProducer;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -34,6 +36,13 @@ final class SimulatedPipeline {
     private final Map<PartitionName, Long> positions = new LinkedHashMap<>();
     private final long startMillis;
     private final boolean startedWithOneCoordinator;
+
+    /** Whether the instance stays with a coordinator that is paused or isolated, as with a long request timeout. */
+    private final boolean patient;
+
+    /** The broker groups at the start of the instance, which it keeps using after a take-over. */
+    private final Map<String, UUID> uuidsByName = new HashMap<>();
+
     private String coordinator = "";
     private long lastInitMillis;
     private long beginMillis;
@@ -49,6 +58,8 @@ final class SimulatedPipeline {
         producer.requiresStable = simulation.planted != TransactionSimulation.Break.UNSTABLE_IGNORED;
         consumer = new SimulatedConsumer(group, world.pick(world.running));
         startMillis = world.millis();
+        patient = random.nextBoolean();
+        world.leaders.forEach((name, leader) -> uuidsByName.put(name, leader.uuid));
         startedWithOneCoordinator = simulation.hasOneCoordinator();
         TransactionSimulation.NAMES.forEach(topic -> positions.put(new PartitionName(topic, 0), 0L));
     }
@@ -81,7 +92,7 @@ final class SimulatedPipeline {
     }
 
     private void begin() {
-        if (simulation.isCalm() && lastFullCommitMillis >= TransactionSimulation.CALM_MILLIS) {
+        if (simulation.isCalm() && lastFullCommitMillis >= simulation.calmMillis) {
             return;
         }
         beginMillis = world.millis();
@@ -106,7 +117,7 @@ final class SimulatedPipeline {
         }
         int number = simulation.checker.addPart(transaction, topics.get(0));
         repeatOrAbort(
-                () -> world.reach(topics.get(0)).map(leader -> producer.send(leader, number)),
+                () -> reach(topics.get(0)).map(leader -> producer.send(leader, number)),
                 () -> send(transaction, topics.subList(1, topics.size())));
     }
 
@@ -133,11 +144,14 @@ final class SimulatedPipeline {
     private void end(Transaction transaction, Map<PartitionName, CommittedOffset> offsets) {
         boolean commits = simulation.isCalm() || random.nextInt(4) > 0;
         transaction.commitRequested = commits;
+        if (commits) {
+            simulation.beforeCommit();
+        }
         repeat(toCoordinator(leader -> respondingEarly(leader, producer.end(leader, commits))), () -> {
             transaction.acknowledged = commits;
             if (commits) {
                 offsets.forEach((partition, offset) -> positions.put(partition, offset.offset()));
-                lastFullCommitMillis = beginMillis >= TransactionSimulation.CALM_MILLIS ? beginMillis : 0;
+                lastFullCommitMillis = beginMillis >= simulation.calmMillis ? beginMillis : 0;
             }
             begin();
         });
@@ -169,13 +183,26 @@ final class SimulatedPipeline {
     private Request toCoordinator(Function<SimulatedLeader, CompletableFuture<Status>> request) {
         return () -> {
             if (coordinator.isEmpty()) {
-                coordinator = world.reach(world.pick(TransactionSimulation.NAMES))
+                coordinator = reach(world.pick(TransactionSimulation.NAMES))
                         .flatMap(leader -> leader.cluster.stored().coordinator())
                         .map(listing -> listing.name())
                         .orElse("");
             }
-            return world.reach(coordinator).map(request);
+            SimulatedLeader leader = world.leaders.get(coordinator);
+            List<Runnable> waiting = world.paused.get(leader);
+            if (patient && leader != null && waiting != null) {
+                var resumed = new CompletableFuture<Boolean>();
+                waiting.add(() -> resumed.complete(world.running.contains(leader)));
+                return Optional.of(resumed.thenCompose(isRunning ->
+                        isRunning ? request.apply(leader) : CompletableFuture.completedFuture(Status.PENDING)));
+            }
+            return reach(coordinator).map(request);
         };
+    }
+
+    private Optional<SimulatedLeader> reach(String name) {
+        UUID uuid = uuidsByName.get(name);
+        return uuid == null ? world.reach(name) : world.reach(name, uuid);
     }
 
     private void repeat(Request request, Runnable next) {
@@ -207,7 +234,9 @@ final class SimulatedPipeline {
                         } else if (status == Status.DONE) {
                             next.run();
                         } else if (status == Status.PENDING) {
-                            coordinator = "";
+                            if (!patient || !world.isolated.contains(coordinator)) {
+                                coordinator = "";
+                            }
                             world.after(random.nextInt(600), retry);
                         } else {
                             onError(status);

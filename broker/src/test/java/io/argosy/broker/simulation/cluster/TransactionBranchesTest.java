@@ -253,6 +253,7 @@ final class TransactionBranchesTest {
     @ParameterizedTest
     @CsvSource({"TAKE_OVER, 1", "TAKE_OVER, 2", "FORCED_RECOVERY, 1", "FORCED_RECOVERY, 2"})
     void restoreOfAParticipantAbortsItsOpenTransactions(Restore kind, int lostEntries) {
+        world.stop(participant.name);
         world.restore(participant, kind, participant.lastIndex() - lostEntries);
         world.run(9000);
 
@@ -275,10 +276,12 @@ final class TransactionBranchesTest {
     @Test
     void restoredBranchDoesNotTakeTheNextTransaction() {
         assertDone(producer.end(coordinator, false));
+        var release = hold(Step.ASK);
         participant = world.restore(participant, Restore.FORCED_RECOVERY, participant.lastIndex() - 1);
         world.run(3000);
         assertDone(producer.begin(coordinator));
         assertPending(producer.send(participant, 3));
+        release.complete(true);
         world.run(10_000);
 
         assertDone(producer.send(participant, 3));

@@ -31,6 +31,9 @@ final class TransactionChecker {
         /** Whether a restore has discarded a step or record of the producer since the transaction began. */
         private boolean lostEntries;
 
+        /** Whether an operator has ended a branch of the producer without its coordinator, or the reverse. */
+        private boolean endedByOperator;
+
         private Transaction(Claim claim) {
             this.claim = claim;
         }
@@ -57,6 +60,8 @@ final class TransactionChecker {
     private final Set<Integer> undone = new HashSet<>();
 
     private final Set<String> restoredGroups = new HashSet<>();
+    private final Set<String> forgottenGroups = new HashSet<>();
+    private final Set<Claim> abortedByOperator = new HashSet<>();
     private int partCount;
 
     TransactionChecker(SimulatedCluster world) {
@@ -105,20 +110,50 @@ final class TransactionChecker {
 
     private void checkStep(SimulatedLeader leader, BranchCommand step, long logIndex) {
         var branch = new Branch(leader.name, step.claim(), step.beginIndex());
-        if (step.step() == Step.COMMIT || step.step() == Step.ABORT) {
+        if (isEndedByOperator(step)) {
+            transactions.forEach(each -> each.endedByOperator |= each.claim.equals(step.claim()));
+        }
+        if (world.isOriginal(leader)) {
+            return;
+        }
+        if (step.step() == Step.COMMIT || step.step() == Step.ABORT || step.step() == Step.DISCARD) {
             endedBranches.add(branch);
         } else if (step.step() == Step.OPEN && leader.table().open().containsKey(logIndex)) {
             check(!endedBranches.contains(branch), "a branch is opened after its end", branch);
         }
     }
 
+    private boolean isEndedByOperator(BranchCommand step) {
+        return switch (step.step()) {
+            case DISCARD -> forgottenGroups.contains(step.brokerGroup()) || abortedByOperator.contains(step.claim());
+            case FINISH_SPLIT -> !forgottenGroups.isEmpty();
+            default -> false;
+        };
+    }
+
+    void onForget(String brokerGroup) {
+        forgottenGroups.add(brokerGroup);
+    }
+
+    void onOperatorAbort(BranchCommand branch) {
+        abortedByOperator.add(branch.claim());
+    }
+
     /** Each transaction adds one to a stable offset, so any other change means that an input is processed twice or skipped. */
     private CommittedOffset checkOffset(
             SimulatedLeader leader, CommittedOffset before, CommittedOffset now, long logIndex) {
         if (!now.metadata().equals(before.metadata())) {
-            offsetCommits.add(new OffsetCommit(leader.name, logIndex, Integer.parseInt(now.metadata())));
+            int number = Integer.parseInt(now.metadata());
+            if (world.isOriginal(leader)) {
+                undone.add(number);
+            } else {
+                offsetCommits.add(new OffsetCommit(leader.name, logIndex, number));
+            }
+            // While a broker group is forgotten, its topic is not found, and consumers reset their positions.
             check(
-                    now.offset() == before.offset() + 1 || restoredGroups.contains(leader.name),
+                    now.offset() == before.offset() + 1
+                            || restoredGroups.contains(leader.name)
+                            || forgottenGroups.contains(leader.name),
                     "an offset was not stable",
                     leader.name + " " + before + " " + now);
         }
@@ -133,6 +168,21 @@ final class TransactionChecker {
         undone.addAll(before);
         hasRepeatedLoss |= !restoredGroups.add(lost.name);
         endedBranches.removeIf(branch -> branch.brokerGroup.equals(lost.name));
+        onLostEntries(lost, lastIndex);
+    }
+
+    /**
+     * Records what an original has done since its take-over, which the replacement lacks. It must have committed each record that it
+     * has acknowledged.
+     */
+    void onOriginalStopped(SimulatedLeader original, List<Integer> recordsAtTakeOver, int lastIndex) {
+        List<Integer> records = committedRecords(original);
+        records.removeAll(recordsAtTakeOver);
+        undone.addAll(records);
+        onLostEntries(original, lastIndex);
+    }
+
+    private void onLostEntries(SimulatedLeader lost, int lastIndex) {
         Set<Long> producerIds = lost.replica.raft.entries().stream()
                 .skip(lastIndex)
                 .map(entry -> producerIdOf(entry.payload()))
@@ -206,7 +256,10 @@ final class TransactionChecker {
                         "an acknowledged commit is incomplete",
                         subject);
             } else if (each.commitRequested) {
-                check(invisible || missing.isEmpty() || each.lostEntries, "a transaction is partial", subject);
+                check(
+                        invisible || missing.isEmpty() || each.lostEntries || each.endedByOperator,
+                        "a transaction is partial",
+                        subject);
             } else {
                 check(invisible, "an aborted transaction is visible", subject);
             }

@@ -29,7 +29,11 @@ final class TransactionSeedsTest {
         "DECISION_NOT_REPEATED, an acknowledged commit is incomplete",
         "EARLY_FINISH, an acknowledged commit is incomplete",
         "EARLY_RESPONSE, an aborted transaction is visible",
-        "UNSTABLE_IGNORED, an offset was not stable"
+        "UNSTABLE_IGNORED, an offset was not stable",
+        "ABORT_FORGOTTEN, an acknowledged commit is incomplete",
+        "BRANCHES_NOT_REPORTED, a producer commits after the initialization of its successor",
+        "EPOCH_NOT_CHECKED, a branch of a former coordinator is opened",
+        "PAUSE_NOT_NOTICED, a replaced coordinator commits after a pause"
     })
     void plantedBreakIsFound(Break planted, String violation) {
         OptionalLong found = LongStream.rangeClosed(1, 2000)
