@@ -95,6 +95,7 @@ final class HealthIssueCoverageTest {
             entry("NOT_KNOWN", "lost"),
             entry("PARKED", ""),
             entry("OLD_KAFKA_TRANSACTION", ""),
+            entry("WAITING_PRODUCER", "former"),
             entry("LETTERS_AGAIN", "again"),
             entry("LETTERS", "letters"),
             entry("FAILURE", "fails"),

@@ -410,6 +410,11 @@ public final class UnhealthyCluster implements AutoCloseable {
                     .addKafkaTransactions(KafkaTransaction.newBuilder()
                             .setTransactionalId("two\nlines")
                             .setAgeMillis(601_000))
+                    .addAwaitedTransactions(KafkaTransaction.newBuilder()
+                            .setTransactionalId("sink-2")
+                            .setBeginIndex(7)
+                            .setCoordinator("former")
+                            .addParticipants("shop"))
                     .build());
         }
         if (request instanceof DescribeGroupRequest group && group.getName().equals("fails")) {

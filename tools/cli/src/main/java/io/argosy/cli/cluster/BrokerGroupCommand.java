@@ -275,7 +275,10 @@ public final class BrokerGroupCommand extends ParentCommand {
             name = "forget",
             description = {
                 "Tells the other broker groups that a broker group is permanently lost.",
-                "Until then, Kafka clients cannot use new topics, because the lost broker group may host them. If it coordinated the Kafka consumer groups, another broker group takes over."
+                "Until then, Kafka clients cannot use new topics, because the lost broker group may host them. If it coordinated the Kafka consumer groups, another broker group takes over.",
+                "The other broker groups abort their parts of the Kafka transactions that it has not ended. Such a transaction can be partial,"
+                        + " but its commit is never acknowledged. Make sure that the broker group is stopped: while it cannot reach the others,"
+                        + " it still commits transactions on its own partitions."
             },
             footer = "argosy broker-group forget g2 --yes")
     static final class Forget extends ClusterClientCommand implements Runnable {
@@ -328,7 +331,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                     .toList();
             return ids.isEmpty()
                     ? ""
-                    : ". The Kafka transactions of these IDs then end without it, and can be partial: "
+                    : ". The Kafka transactions of these IDs then end without it. Their commits fail, and they can be partial: "
                             + String.join(", ", ids);
         }
     }

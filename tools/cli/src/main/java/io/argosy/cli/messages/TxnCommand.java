@@ -116,6 +116,8 @@ public final class TxnCommand extends ParentCommand {
                 "Aborts the open transaction of a Kafka producer, as its timeout would.",
                 "Its records are never delivered, its consumer offsets are discarded, and the producer gets an error."
                         + " If a Flink checkpoint includes the transaction, Flink does not send the records again.",
+                "If a former coordinator does not respond after 'argosy cluster home', the command aborts the transaction in the other"
+                        + " broker groups. It is then partial if that coordinator has committed it, but the commit is never acknowledged.",
                 "In a copy that was restored without some broker groups, it also ends what waits for those. A decided commit stays committed."
             },
             footer = "argosy txn abort billing-1 --begin-index 4711 --yes")
@@ -141,7 +143,7 @@ public final class TxnCommand extends ParentCommand {
             confirmation.requireConfirmed(
                     connection.clusterLabel(),
                     () ->
-                            "unless its commit is decided, this permanently discards the records of the open transaction of "
+                            "unless its coordinator responds and has decided to commit, this permanently discards the records of the open transaction of "
                                     + ControlCharEscaper.escape(id));
             return change;
         }

@@ -144,7 +144,11 @@ public final class AccessControlCommands {
                 "Selects the home broker group, which handles all changes to users and permissions. Every"
                         + " other broker group keeps a copy of the users and permissions.",
                 "The broker group also becomes the coordinator of Kafka consumer groups, whose members then join again.",
-                "This aborts open Kafka transactions, which requires --yes. Transactions can then use only the topics of the new home.",
+                "The former coordinator aborts its open Kafka transactions when it learns of the change, which requires --yes."
+                        + " While it is unreachable, their records hold back consumers, and new producers with their transactional IDs"
+                        + " wait; see 'argosy cluster status'.",
+                "If the former coordinator may be running without a connection to the other broker groups, stop it. It could"
+                        + " otherwise still commit transactions in the broker groups that have missed the change.",
                 "You need this command only if the current home or coordinator is unavailable or will be removed."
             },
             footer = "argosy cluster home g2")
@@ -185,15 +189,17 @@ public final class AccessControlCommands {
         /** Fails without {@code --yes} if a transaction is open, because an abort makes its records unreadable. */
         private Optional<String> transactionWarning(AdminClient admin, Group other) {
             String effects =
-                    " Kafka transactions. Moving the coordinator aborts the open ones, including those that Flink has"
-                            + " prepared. Transactional applications must then create new producers";
+                    " Kafka transactions. It aborts the open ones when it learns of the move, including those that Flink"
+                            + " has prepared. Transactional applications must then create new producers";
             var state = other.leader()
                     .flatMap(any -> CommandFailure.emptyOnFailure(
                             failure -> failure.isUnreachable() || failure.isUnsupported(),
                             () -> BrokerGroupDrainStatus.describe(other, admin)));
             if (state.isEmpty()) {
                 return Optional.of(
-                        "warning: broker group " + other.name() + " cannot be checked, and may coordinate" + effects);
+                        "warning: broker group " + other.name() + " cannot be checked, and may coordinate" + effects
+                                + ", which wait until it returns if their ID has an open transaction. If it may be running without"
+                                + " a connection to the other broker groups, stop it, because it could still commit");
             }
             if (state.get().getOpenKafkaTransactions() > 0) {
                 confirmation.requireConfirmed(

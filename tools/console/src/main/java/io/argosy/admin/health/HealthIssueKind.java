@@ -49,6 +49,7 @@ public enum HealthIssueKind {
     SAME_CLIENT_ID(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
 
     NOT_KNOWN(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
+    WAITING_PRODUCER(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyKafkaTransactionOld"),
     PARKED(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyTransactionsParked"),
     OLD_KAFKA_TRANSACTION(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyKafkaTransactionOld"),
     BLOCKING_TRANSACTION(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyKafkaTransactionOld"),

@@ -15,6 +15,7 @@ import io.argosy.admin.health.HealthIssue;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.admin.health.NoLeaderDiagnosis;
 import io.argosy.admin.health.ObservedReplica;
+import io.argosy.admin.health.WaitingProducerRules;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.TopicParts;
 import io.argosy.proto.v1.ListTransactionsRequest;
@@ -122,6 +123,9 @@ final class StoredDataHealthCheck {
                                 + ", and delays the consumers of its queues.",
                         "Find out why its producer does not commit. To see its ID: argosy txn list",
                         JsonDocuments.newObject().put("seconds", age))));
+        issues.addAll(WaitingProducerRules.findIssues(responses.stream()
+                .flatMap(response -> response.getAwaitedTransactionsList().stream())
+                .toList()));
         List<TransactionInfo> parked = responses.stream()
                 .flatMap(response -> response.getTransactionsList().stream())
                 .toList();

@@ -70,6 +70,9 @@ const words = {
   DISJOINT_SUBSCRIPTIONS: ['Consumers of {t} have unrelated subscriptions', '{t} 的消费者订阅互不相关', t => [`${t.client} 读取 ${t.detail}，${t.otherClient} 读取 ${t.otherDetail}。每种订阅都会读取全部队列，但只有另一方的消费者在运行时，它的消息和重试消息可能丢失。`, '请为每种订阅使用单独的消费组。']],
   NOT_KNOWN: ['Some health checks could not run', '有些情况无法查看', t => ['集群没有回答全部请求，这里可能漏掉了异常。', '', t.what]],
   PARKED: ['Parked transactions need your decision', '有事务等待你来决定', t => [`有${t.more ? '至少' : ''} ${n(t.transactions)} 个事务没有结束，最早的已有 ${duration(t.seconds)}。`, '请按业务数据逐个提交或回滚：argosy txn list --parked']],
+  WAITING_PRODUCER: ['Kafka producers are waiting for the former coordinator {t}', 'Kafka 生产者在等待原协调者 {t}', t => [
+    `事务 ID 为 ${t.transactionalIds}${t.more ? ' 等' : ''} 的新生产者在等待原协调者（Broker 组 ${t.thing}）结束它们在 ${t.brokerGroups} 中的先前事务。`,
+    `请使这些 Broker 组可达；如果 ${t.thing} 已永久丢失，请运行 ${argosy('broker-group', 'forget', t.thing)}。要立即丢弃一个事务（它可能因此不完整）：${argosy('txn', 'abort', '--begin-index', `${t.beginIndex}`, ...positional(t.transactionalId))}`]],
   OLD_KAFKA_TRANSACTION: ['A Kafka transaction has been open for a long time', '有 Kafka 事务长时间未结束', t => [`有一个 Kafka 事务已进行 ${duration(t.seconds)}，推迟了其队列的消费者。`, '请查明它的生产者为什么不提交。查看它的 ID：argosy txn list']],
   BLOCKING_TRANSACTION: ['{t} is waiting for a Kafka transaction', '{t} 在等待 Kafka 事务', t => [`${t.transactionalId ? `${t.transactionalId} 的 Kafka 事务` : '一个您无权查看其 ID 的 Kafka 事务'}已进行 ${duration(t.seconds)}，使 ${t.topic} 的${queueInChinese(t)} 停在位点 ${t.offset}。它的超时时间是 ${duration(t.timeoutSeconds)}。${t.coordinator ? `它在等待协调者，即 Broker 组 ${t.coordinator}。` : ''}`,
     `请等待，或重启它的生产者。Flink 只在检查点提交。${t.transactionalId && `要永久丢弃它的记录：${argosy('txn', 'abort', '--begin-index', String(t.beginIndex), ...positional(t.transactionalId))}`}`]],
