@@ -1,6 +1,7 @@
 package io.argosy.client;
 
 import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.GroupOutage;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -38,11 +39,29 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
      * @param term the Raft term
      * @param leaderId the replica ID of the leader, or empty while no leader is known
      * @param leaving whether the broker group is being drained, so that new messages and topics go to other groups
+     * @param outage the outage that a name server has observed
      */
     public record Group(
-            String name, String uuid, long term, Optional<Integer> leaderId, List<Replica> replicas, boolean leaving) {
+            String name,
+            String uuid,
+            long term,
+            Optional<Integer> leaderId,
+            List<Replica> replicas,
+            boolean leaving,
+            Outage outage) {
         public Group {
             replicas = List.copyOf(replicas);
+        }
+
+        /** Creates the description of a broker group without a known outage. */
+        public Group(
+                String name,
+                String uuid,
+                long term,
+                Optional<Integer> leaderId,
+                List<Replica> replicas,
+                boolean leaving) {
+            this(name, uuid, term, leaderId, replicas, leaving, Outage.NONE);
         }
 
         /**
@@ -61,6 +80,16 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
         }
     }
 
+    /** An outage of a broker group that has lasted longer than a failover, about five seconds. */
+    public enum Outage {
+        /** No outage is known. Older servers report none, and neither does a broker that reaches no name server. */
+        NONE,
+        /** Some replica is running, but the broker group has no leader. */
+        NO_LEADER,
+        /** No replica sends heartbeats to the name server. */
+        UNRESPONSIVE
+    }
+
     /**
      * One replica of a broker group.
      *
@@ -69,6 +98,14 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
      * @param connected whether the replica is connected to the server that responded
      */
     public record Replica(int replicaId, String clientAddress, String adminAddress, boolean connected) {}
+
+    private static Outage outageOf(GroupOutage outage) {
+        return switch (outage) {
+            case GROUP_OUTAGE_NO_LEADER -> Outage.NO_LEADER;
+            case GROUP_OUTAGE_UNRESPONSIVE -> Outage.UNRESPONSIVE;
+            case GROUP_OUTAGE_NONE, UNRECOGNIZED -> Outage.NONE;
+        };
+    }
 
     static ClusterDescription of(DescribeClusterResponse response) {
         return new ClusterDescription(
@@ -85,7 +122,8 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
                                                 replica.getAdminAddress(),
                                                 replica.getConnected()))
                                         .toList(),
-                                group.getLeaving()))
+                                group.getLeaving(),
+                                outageOf(group.getOutage())))
                         .toList(),
                 response.getRefusedList().stream()
                         .map(rejected -> new Refused(

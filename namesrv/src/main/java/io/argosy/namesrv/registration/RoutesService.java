@@ -53,7 +53,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 && topics.getTopicsVersion() == group.topicsVersion();
     }
 
-    private static GroupRoutes toGroupRoutesProto(GroupTopics topics) {
+    private GroupRoutes toGroupRoutesProto(GroupTopics topics) {
         BrokerGroupRoute group = topics.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())
@@ -64,6 +64,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 .setTopicsVersion(group.topicsVersion())
                 .setSameTopics(topics.topics().isEmpty())
                 .setLeaving(group.draining())
+                .setOutage(table.outageOf(group.name()))
                 .addAllFormerReaders(group.consumerGroupsBeforeOutage())
                 .setNoSettings(group.lacksClusterSettings());
         group.replicas()

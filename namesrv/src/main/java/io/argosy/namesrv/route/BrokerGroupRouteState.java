@@ -2,6 +2,7 @@ package io.argosy.namesrv.route;
 
 import io.argosy.namesrv.route.BrokerGroupRoute.ReplicaRoute;
 import io.argosy.proto.v1.AutoCreate;
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +38,9 @@ final class BrokerGroupRouteState {
     /** Updates that arrive closer together count as one heartbeat, such as topic changes or the backlog of a pause. */
     private static final long HEARTBEAT_SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
 
+    /** With the two seconds that {@link #MISSED_HEARTBEATS_MAX} heartbeats span, an outage begins after five seconds. */
+    private static final long OUTAGE_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     final String name;
     final UUID groupUuid;
     final long recoveryEpoch;
@@ -43,6 +48,10 @@ final class BrokerGroupRouteState {
     private final Map<Integer, ReplicaState> replicasById = new TreeMap<>();
     private long term;
     private Optional<Integer> leader = Optional.empty();
+    private long lastHeartbeatNanos;
+    /** Before the leader's first heartbeat, the time of the first registration. */
+    private long lastLeaderHeartbeatNanos;
+
     private AutoCreate autoCreate = AutoCreate.getDefaultInstance();
 
     /**
@@ -71,7 +80,9 @@ final class BrokerGroupRouteState {
      */
     private List<ReplicaRoute> lastKnownReplicas = List.of();
 
-    BrokerGroupRouteState(RegistrationFencingToken token) {
+    BrokerGroupRouteState(RegistrationFencingToken token, long nowNanos) {
+        this.lastHeartbeatNanos = nowNanos;
+        this.lastLeaderHeartbeatNanos = nowNanos;
         this.name = token.groupName();
         this.groupUuid = token.groupUuid();
         this.recoveryEpoch = token.recoveryEpoch();
@@ -147,6 +158,7 @@ final class BrokerGroupRouteState {
         autoCreate = state.autoCreate();
         consumerGroupRetryPolicies = state.consumerGroupRetryPolicies();
         updateTerm(state.replicaId(), state.token());
+        recordContact(state.replicaId(), nowNanos);
         if (state.topicsVersion() > topicsVersion) {
             topics.clear();
             state.topics().forEach(topic -> topics.put(topic.getName(), topic));
@@ -167,7 +179,33 @@ final class BrokerGroupRouteState {
         replica.connected = true;
         replica.recordHeartbeat(nowNanos);
         updateTerm(replicaId, token);
+        recordContact(replicaId, nowNanos);
         return true;
+    }
+
+    private void recordContact(int replicaId, long nowNanos) {
+        lastHeartbeatNanos = nowNanos;
+        if (leader.equals(Optional.of(replicaId))) {
+            lastLeaderHeartbeatNanos = nowNanos;
+        }
+    }
+
+    /** Returns when the oldest of the replica's last {@link #MISSED_HEARTBEATS_MAX} heartbeats arrived. */
+    OptionalLong startOfRecentHeartbeats(int replicaId) {
+        ReplicaState replica = replicasById.get(replicaId);
+        return replica == null || replica.heartbeatNanos.size() < MISSED_HEARTBEATS_MAX
+                ? OptionalLong.empty()
+                : OptionalLong.of(replica.heartbeatNanos.getFirst());
+    }
+
+    /** @param receivingNanos the latest {@link #startOfRecentHeartbeats} of any replica in the cluster */
+    GroupOutage outageAt(long receivingNanos) {
+        if (receivingNanos - lastHeartbeatNanos >= OUTAGE_DELAY_NANOS) {
+            return GroupOutage.GROUP_OUTAGE_UNRESPONSIVE;
+        }
+        return receivingNanos - lastLeaderHeartbeatNanos >= OUTAGE_DELAY_NANOS
+                ? GroupOutage.GROUP_OUTAGE_NO_LEADER
+                : GroupOutage.GROUP_OUTAGE_NONE;
     }
 
     /**

@@ -3,6 +3,7 @@ package io.argosy.namesrv.route;
 import io.argosy.namesrv.route.RegistrationResult.Accepted;
 import io.argosy.namesrv.route.RegistrationResult.FullStateRequired;
 import io.argosy.namesrv.route.RegistrationResult.Rejected;
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.proto.v1.TopicRoute;
@@ -61,6 +62,12 @@ public final class RouteTable {
     private final Map<UUID, UUID> replacementsByGroupUuid = new LinkedHashMap<>();
 
     private final CompletableFuture<Boolean> complete = new CompletableFuture<>();
+
+    /**
+     * The latest time since which some replica has sent several heartbeats. Outages are measured up to this time instead
+     * of the present, so that neither a pause of this name server nor a long heartbeat interval looks like one.
+     */
+    private OptionalLong receivingNanos = OptionalLong.empty();
 
     private long sessionCounter;
     private volatile Namespaces namespaces = Namespaces.NONE;
@@ -121,7 +128,7 @@ public final class RouteTable {
                                 state.token().groupUuid(),
                                 group.groupUuid);
                     }
-                    group = new BrokerGroupRouteState(state.token());
+                    group = new BrokerGroupRouteState(state.token(), nowNanos);
                     groups.put(group.name, group);
                     log.info(
                             "new group name={} uuid={} recoveryEpoch={}",
@@ -246,6 +253,7 @@ public final class RouteTable {
             }
             fencingToken = Optional.of(newer);
             groupNameOwners.recordHeartbeat(newer.groupName(), nowNanos);
+            group.startOfRecentHeartbeats(replicaId).ifPresent(RouteTable.this::advanceReceivingTime);
             return change.apply(group);
         }
 
@@ -285,6 +293,20 @@ public final class RouteTable {
             return fencingToken.flatMap(f -> Optional.ofNullable(groups.get(f.groupName()))
                     .filter(group -> group.matchesUuidAndRecoveryEpoch(f)));
         }
+    }
+
+    private void advanceReceivingTime(long nanos) {
+        if (receivingNanos.isEmpty() || nanos - receivingNanos.getAsLong() > 0) {
+            receivingNanos = OptionalLong.of(nanos);
+        }
+    }
+
+    /** Returns whether the broker group has been leaderless or unresponsive for longer than a failover takes. */
+    public synchronized GroupOutage outageOf(String name) {
+        BrokerGroupRouteState group = groups.get(name);
+        return group == null || receivingNanos.isEmpty()
+                ? GroupOutage.GROUP_OUTAGE_NONE
+                : group.outageAt(receivingNanos.getAsLong());
     }
 
     /** Declares that all running broker groups have had time to register. */

@@ -1,6 +1,7 @@
 package io.argosy.namesrv.route;
 
 import io.argosy.namesrv.route.BrokerGroupRoute.ReplicaRoute;
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.route.RouteSource;
@@ -26,6 +27,11 @@ public final class RouteTableSource implements RouteSource {
         return table.queuesPerBrokerGroup(topic).stream()
                 .map(place -> TopicQueues.of(toBrokerGroup(place.group()), place.topic()))
                 .toList();
+    }
+
+    @Override
+    public GroupOutage outageOf(String group) {
+        return table.outageOf(group);
     }
 
     @Override

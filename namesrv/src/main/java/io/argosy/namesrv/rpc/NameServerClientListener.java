@@ -94,11 +94,14 @@ public final class NameServerClientListener implements AutoCloseable {
                 .messagingService(
                         call -> {
                             if (isRouteQuery(call.method()) && accessOn.getAsBoolean()) {
+                                // Any broker can authorize and answer a route query.
                                 forward(
                                         call,
                                         routes,
                                         group -> onwardCalls.forward(
-                                                call, group, () -> rejectRouteQueryOnAuthorizationTimeout(call)));
+                                                call,
+                                                routes.avoidOutage(group),
+                                                () -> rejectRouteQueryOnAuthorizationTimeout(call)));
                             } else if (!localCalls.tryHandle(call)) {
                                 forward(call, routes, group -> onwardCalls.forward(call, group));
                             }

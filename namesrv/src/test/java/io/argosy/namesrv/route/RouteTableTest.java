@@ -9,10 +9,12 @@ import io.argosy.namesrv.route.RegistrationResult.Rejected;
 import io.argosy.namesrv.route.RouteTable.RegistrationSession;
 import io.argosy.namesrv.route.RouteTable.TopicPlacement;
 import io.argosy.proto.v1.AutoCreate;
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.MessageType;
+import io.argosy.wire.route.RouteSource;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -29,6 +31,8 @@ final class RouteTableTest {
 
     private static final UUID GROUP = new UUID(1, 1);
     private static final UUID RECREATED_GROUP = new UUID(2, 2);
+    private static final RegistrationFencingToken OTHER_LEADER =
+            new RegistrationFencingToken("g2", new UUID(3, 3), 0, 1, Optional.of(1));
 
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private long nowNanos = TimeUnit.DAYS.toNanos(-1); // a monotonic clock may well be negative
@@ -78,6 +82,75 @@ final class RouteTableTest {
                 assertThat(connectedFlags(onlyGroup())).containsOnly(true);
             }
         }
+    }
+
+    @Test
+    void outageBeginsAfterFiveSecondsWithoutALeaderAndEndsWithTheNextLeader() {
+        List<RegistrationSession> replicas = registerThreeReplicas();
+        replicas.get(0).heartbeat(leaderToken(7, 1), 3, nowNanos);
+
+        for (int second = 1; second <= 6; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            replicas.get(1).heartbeat(followerToken(7), 3, nowNanos);
+            assertThat(table.outageOf("g1"))
+                    .isEqualTo(second < 5 ? GroupOutage.GROUP_OUTAGE_NONE : GroupOutage.GROUP_OUTAGE_NO_LEADER);
+        }
+
+        replicas.get(1).heartbeat(leaderToken(8, 2), 3, nowNanos);
+        assertThat(table.outageOf("g1")).isEqualTo(GroupOutage.GROUP_OUTAGE_NONE);
+    }
+
+    @Test
+    void frozenBrokerGroupIsUnresponsiveWhileItsConnectionsAreOpen() {
+        List<RegistrationSession> frozen = registerThreeReplicas();
+        RegistrationSession other = registerOtherBrokerGroup();
+
+        for (int second = 1; second <= 6; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            other.heartbeat(OTHER_LEADER, 3, nowNanos);
+            assertThat(table.outageOf("g1"))
+                    .isEqualTo(second < 5 ? GroupOutage.GROUP_OUTAGE_NONE : GroupOutage.GROUP_OUTAGE_UNRESPONSIVE);
+        }
+        assertThat(table.outageOf("g2")).isEqualTo(GroupOutage.GROUP_OUTAGE_NONE);
+
+        frozen.get(0).heartbeat(leaderToken(7, 1), 3, nowNanos);
+        assertThat(table.outageOf("g1")).isEqualTo(GroupOutage.GROUP_OUTAGE_NONE);
+    }
+
+    @Test
+    void pauseOfTheNameServerOrALongHeartbeatIntervalIsNoOutage() {
+        RegistrationSession leader = registerThreeReplicas().get(0);
+        RegistrationSession other = registerOtherBrokerGroup();
+
+        for (int pauseSeconds : List.of(1, 1, 1, 60, 1, 1, 30, 30, 30)) {
+            leader.heartbeat(leaderToken(7, 1), 3, nowNanos);
+            nowNanos += TimeUnit.SECONDS.toNanos(pauseSeconds);
+            other.heartbeat(OTHER_LEADER, 3, nowNanos);
+            assertThat(table.outageOf("g1")).isEqualTo(GroupOutage.GROUP_OUTAGE_NONE);
+        }
+    }
+
+    @Test
+    void routeQueryIsAuthorizedByABrokerGroupWithoutAnOutage() {
+        registerThreeReplicas();
+        RegistrationSession other = registerOtherBrokerGroup();
+        RouteSource routes = new RouteTableSource(table);
+        RouteSource.BrokerGroup host = routes.allBrokerGroups().get(0);
+        assertThat(routes.avoidOutage(host)).isEqualTo(host);
+
+        for (int second = 1; second <= 5; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            other.heartbeat(OTHER_LEADER, 3, nowNanos);
+        }
+
+        assertThat(routes.avoidOutage(host).name()).isEqualTo("g2");
+    }
+
+    private RegistrationSession registerOtherBrokerGroup() {
+        RegistrationSession session = table.openSession();
+        assertThat(session.applyFullRegistration(registration(1, OTHER_LEADER, 3), nowNanos))
+                .isEqualTo(new Accepted());
+        return session;
     }
 
     private List<RegistrationSession> registerThreeReplicas() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.cli.Run;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Outage;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -19,6 +20,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -42,6 +45,7 @@ final class AdminClientTest {
 
     private final AtomicLong nowNanos = new AtomicLong();
     private final Map<String, State> states = new HashMap<>();
+    private final Queue<Duration> connectTimeouts = new ConcurrentLinkedQueue<>();
 
     private final Group group = new Group(
             "g1",
@@ -60,6 +64,7 @@ final class AdminClientTest {
 
         @Override
         public ManagedChannel connect(String address, Duration time) {
+            connectTimeouts.add(time);
             State state = requireNonNull(states.get(address));
             nowNanos.addAndGet(
                     switch (state) {
@@ -128,6 +133,34 @@ final class AdminClientTest {
                     .asString()
                     .contains("cannot check for a deleted topic", "is silent");
         }
+    }
+
+    @Test
+    void readsConnectToEachReplicaOfAFrozenBrokerGroupOnce() {
+        ClusterConnectionConfig own = Run.connectionOptions("-o json").config();
+        var config = new ClusterConnectionConfig(
+                own.endpoints(),
+                own.profile(),
+                "",
+                TIMEOUT,
+                own.secretFile(),
+                own.user(),
+                own.tls(),
+                own.listener(),
+                true,
+                new UnresponsiveReplicas(nowNanos::get, backgroundProbe -> {}));
+        group.replicas().forEach(replica -> states.put(transport.address(replica), State.FROZEN));
+        var frozen = new Group("g2", "", 1, Optional.of(1), group.replicas(), false, Outage.UNRESPONSIVE);
+        Group marked = KnownOutages.mark(config, List.of(group, frozen)).get(1);
+
+        for (int query = 0; query < 3; query++) {
+            try (var admin = new AdminClient(config, TIMEOUT, transport, Optional.empty(), nowNanos::get)) {
+                assertThatThrownBy(() -> admin.request(marked, this::call)).hasMessageContaining("is silent");
+                assertThat(admin.describeRespondingReplicas(marked)).isEmpty();
+            }
+        }
+
+        assertThat(connectTimeouts).hasSize(3).containsOnly(TIMEOUT.dividedBy(10));
     }
 
     private Duration elapsed() {

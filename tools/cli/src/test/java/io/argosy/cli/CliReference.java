@@ -56,6 +56,10 @@ final class CliReference {
             Errors are written to standard error. With `-o json` or `-o jsonl`, an error is a JSON object with the fields
             `kind`, `exitCode` and `message`.
 
+            If a broker group is down, the JSON or YAML result of a read-only command names it in `missingBrokerGroups`, or in
+            `leaderlessBrokerGroups` if a replica without a leader has responded. Once the outage has lasted five seconds, such a
+            command waits only a tenth of `--timeout` for it, and at least a second. Changes wait for the whole timeout.
+
             ## Shell completion
 
             To enable completion in the current Bash or Zsh session, run:

@@ -35,6 +35,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -130,7 +131,7 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns the named broker group, or fails if it does not exist. */
     public Group group(String name) {
-        return groupNamed(groups(), name);
+        return groups(List.of(name)).get(0);
     }
 
     /** Returns the only broker group in the list. If there are several, fails and asks for {@code --broker-group}. */
@@ -151,6 +152,10 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
     public List<Group> groups() {
+        return groups(List.of());
+    }
+
+    private List<Group> fetchGroups() {
         try (RetryingClusterClient client = config.client()) {
             List<Group> groups = client.describe(timeout).groups();
             if (groups.isEmpty()) {
@@ -162,13 +167,11 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns the named broker groups, or all broker groups if no names are given. */
     public List<Group> groups(List<String> names) {
-        List<Group> groups = groups();
-        return names.isEmpty()
-                ? groups
-                : names.stream()
-                        .distinct()
-                        .map(name -> groupNamed(groups, name))
-                        .toList();
+        List<Group> all = fetchGroups();
+        List<Group> selected = names.isEmpty()
+                ? all
+                : names.stream().distinct().map(name -> groupNamed(all, name)).toList();
+        return KnownOutages.mark(config, selected);
     }
 
     /**
@@ -236,7 +239,7 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns each replica's own status, or the error that prevented its response. */
     public List<ReplicaResult<DescribeReplicaResponse>> describeEachReplica(Group group) {
-        return requestEachReplica(group.replicas(), AdminClient::describeReplica);
+        return requestEachReplica(group.replicas(), tokenAttemptsIn(group), AdminClient::describeReplica);
     }
 
     public DescribeReplicaResponse describeReplicaAt(String address) {
@@ -268,7 +271,7 @@ public final class AdminClient implements AutoCloseable {
     /**
      * Sends the request to one replica of the broker group after another, the leader first, until one responds. Retries
      * if none responds. Does not retry a "no leader" error, because a change may have been applied before the leader
-     * was lost.
+     * was lost. A read-only client does not retry at a broker group that is known to be down.
      */
     public <T extends Message> T request(Group group, Function<AdminBlockingStub, T> call) {
         return request(group, call, AdminCalls::statusOf);
@@ -282,7 +285,30 @@ public final class AdminClient implements AutoCloseable {
     public <T> T request(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         return withRetries(
                 () -> requestOnce(group, call, status),
-                failure -> failure.isRetryable() && failure.code().isEmpty());
+                failure -> failure.isRetryable() && failure.code().isEmpty() && !isDown(group));
+    }
+
+    private boolean isDown(Group group) {
+        return config.readOnly() && KnownOutages.isDown(group);
+    }
+
+    /** A replica that has lost its leader checks no token until it has one again. */
+    private int tokenAttemptsIn(Group group) {
+        return isDown(group) ? 1 : TOKEN_ATTEMPTS_MAX;
+    }
+
+    /** Returns the replicas that a read skips, because they are disconnected and connections to them hang. */
+    private Set<Replica> replicasToSkip(List<Replica> replicas) {
+        return config.readOnly() ? config.unresponsiveReplicas().among(replicas, this::connectionTimesOut) : Set.of();
+    }
+
+    private boolean connectionTimesOut(Replica replica) {
+        return timeBudget.probeTimesOut(
+                time -> transport.connect(transport.address(replica), time).shutdownNow());
+    }
+
+    private CommandFailure skipFailure(Replica replica) {
+        return transport.toCommandFailure(transport.address(replica), Status.DEADLINE_EXCEEDED);
     }
 
     /** Tries each replica once until one responds, for callers that have their own retry policy. */
@@ -297,6 +323,11 @@ public final class AdminClient implements AutoCloseable {
     private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         List<Replica> order = new ArrayList<>(group.replicas());
         order.removeIf(replica -> transport.address(replica).isEmpty());
+        Set<Replica> skipped = isDown(group) ? replicasToSkip(order) : Set.of();
+        if (!skipped.isEmpty() && skipped.containsAll(order)) {
+            throw skipFailure(order.get(0));
+        }
+        order.removeAll(skipped);
         // Determine the unresponsive replicas before sorting, because other threads may mark more of them and sort keys
         // must not change.
         List<Replica> unresponsive = order.stream()
@@ -312,7 +343,7 @@ public final class AdminClient implements AutoCloseable {
             String address = transport.address(order.get(i));
             T response;
             try {
-                response = call(address, i + 1 < order.size(), call);
+                response = call(address, i + 1 < order.size(), tokenAttemptsIn(group), call);
             } catch (CommandFailure e) {
                 if (transport.isRejectionFinal() && e.isRejected()) {
                     throw e;
@@ -351,17 +382,26 @@ public final class AdminClient implements AutoCloseable {
     /** Sends the request to the replicas in parallel, and returns their results in the same order. */
     public <T extends Message> List<ReplicaResult<T>> requestEachReplica(
             List<Replica> replicas, Function<AdminBlockingStub, T> call) {
-        return ParallelRequests.start(replicas, replica -> requestReplica(replica, call)).stream()
+        return requestEachReplica(replicas, TOKEN_ATTEMPTS_MAX, call);
+    }
+
+    private <T extends Message> List<ReplicaResult<T>> requestEachReplica(
+            List<Replica> replicas, int tokenAttempts, Function<AdminBlockingStub, T> call) {
+        return ParallelRequests.start(replicas, replica -> requestReplica(replica, tokenAttempts, call)).stream()
                 .map(Supplier::get)
                 .toList();
     }
 
-    private <T extends Message> ReplicaResult<T> requestReplica(Replica replica, Function<AdminBlockingStub, T> call) {
+    private <T extends Message> ReplicaResult<T> requestReplica(
+            Replica replica, int tokenAttempts, Function<AdminBlockingStub, T> call) {
         try {
             if (transport.address(replica).isEmpty()) {
                 throw CommandFailure.unreachable(
                         "the replica advertises no admin address; check its 'admin' address under 'replicas' in"
                                 + " the broker configuration");
+            }
+            if (replicasToSkip(List.of(replica)).contains(replica)) {
+                throw skipFailure(replica);
             }
             // Put the target replica's ID in a request header, because a load balancer can route the request to any
             // replica of the broker group.
@@ -369,6 +409,7 @@ public final class AdminClient implements AutoCloseable {
             target.put(ClientHeaders.TARGET_REPLICA, Integer.toString(replica.replicaId()));
             T response = sendRequestTo(
                     transport.address(replica),
+                    tokenAttempts,
                     stub -> call.apply(stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(target))));
             return new ReplicaResult<>(replica, Optional.of(response), Optional.empty());
         } catch (CommandFailure e) {
@@ -389,17 +430,22 @@ public final class AdminClient implements AutoCloseable {
 
     /** Sends the request to the given address, and fails unless the status is OK. */
     public <T extends Message> T sendRequestTo(String address, Function<AdminBlockingStub, T> call) {
-        T response = timeBudget.runWithTimeout(() -> call(address, false, call));
+        return sendRequestTo(address, TOKEN_ATTEMPTS_MAX, call);
+    }
+
+    private <T extends Message> T sendRequestTo(
+            String address, int tokenAttempts, Function<AdminBlockingStub, T> call) {
+        T response = timeBudget.runWithTimeout(() -> call(address, false, tokenAttempts, call));
         return requireOk(response, AdminCalls.statusOf(response));
     }
 
-    private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
+    private <T> T call(String address, boolean othersFollow, int tokenAttempts, Function<AdminBlockingStub, T> call) {
         secret.ifPresent(
                 ClusterSecret::reload); // Reload the secret, which may be rotated during a long-running command.
         boolean reused = channels.containsKey(address);
         ManagedChannel channel = channelTo(address, timeBudget.connectTimeout(address, othersFollow));
         try {
-            return callOnceTokenIsChecked(channel, call);
+            return callOnceTokenIsChecked(channel, tokenAttempts, call);
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
                 timeBudget.markUnresponsive(address);
@@ -412,7 +458,7 @@ public final class AdminClient implements AutoCloseable {
                 channels.remove(address, channel);
                 channel.shutdown();
                 if (reused && code == Status.Code.UNAUTHENTICATED) {
-                    return call(address, othersFollow, call);
+                    return call(address, othersFollow, tokenAttempts, call);
                 }
             }
             throw transport.toCommandFailure(address, e.getStatus());
@@ -420,13 +466,13 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** After a key rotation, a broker needs a moment to fetch the key. Commands that ask only once must survive that. */
-    private <T> T callOnceTokenIsChecked(ManagedChannel channel, Function<AdminBlockingStub, T> call) {
+    private <T> T callOnceTokenIsChecked(ManagedChannel channel, int attemptsMax, Function<AdminBlockingStub, T> call) {
         for (int attempt = 1; ; attempt++) {
             try {
                 return call.apply(transport.withCredentials(AdminGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(timeBudget.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
             } catch (StatusRuntimeException e) {
-                if (attempt == TOKEN_ATTEMPTS_MAX
+                if (attempt == attemptsMax
                         || timeBudget.isExpired()
                         || !UserAuthTransport.isTokenUnchecked(e.getStatus())) {
                     throw e;

@@ -2,6 +2,7 @@ package io.argosy.admin;
 
 import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Outage;
 import io.argosy.client.internal.AdminCalls;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.TopicParts;
@@ -112,6 +113,7 @@ public final class BrokerGroupFanOut {
         for (GroupResult<LeaderCheckedResult<T>> part : results) {
             if (part.response.leaderless) {
                 unavailableGroups.add(part.group.name());
+                admin.config().listener().onBrokerGroupLeaderless(part.group.name());
                 notePrinter.accept("note: broker group " + part.group.name()
                         + " has no leader, so this information may be stale; 'argosy raft status' shows which replicas are"
                         + " missing");
@@ -174,12 +176,27 @@ public final class BrokerGroupFanOut {
             if (isRejection(failure.response)) {
                 reportSkipped("broker group " + failure.group.name(), failure.response);
             } else if (!failure.response.isNotFound()) {
-                unavailableGroups.add(failure.group.name());
-                skippedGroups.add(failure.group.name());
-                warn("broker group " + failure.group.name(), failure.response);
+                reportUnreachable(admin.config(), failure.group, failure.response);
             }
         }
         return results;
+    }
+
+    /** Warns that the result lacks the data of a broker group, and marks the result as partial. */
+    public void reportUnreachable(ClusterConnectionConfig config, Group group, CommandFailure reason) {
+        unavailableGroups.add(group.name());
+        skippedGroups.add(group.name());
+        config.listener().onBrokerGroupMissing(group.name());
+        warn(
+                "broker group " + group.name(),
+                group.outage() == Outage.NO_LEADER && reason.code().isEmpty()
+                        ? "it has no leader, and " + reason.getMessage()
+                        : reason.getMessage());
+    }
+
+    /** Returns the sorted names of the broker groups whose data the result lacks. */
+    public List<String> missingGroups() {
+        return List.copyOf(skippedGroups);
     }
 
     private static boolean isRejection(CommandFailure failure) {
@@ -189,7 +206,7 @@ public final class BrokerGroupFanOut {
     /** Warns that a part of the operation was skipped, and marks the result as partial. */
     public void reportSkipped(String subject, CommandFailure reason) {
         hasPartialResult = true;
-        warn(subject, reason);
+        warn(subject, reason.getMessage());
     }
 
     /** Shows a note or a warning to the user, separately from the command's result. */
@@ -202,8 +219,8 @@ public final class BrokerGroupFanOut {
         hasPartialResult = true;
     }
 
-    private void warn(String subject, CommandFailure reason) {
-        notePrinter.accept("warning: " + subject + " was skipped: " + reason.getMessage());
+    private void warn(String subject, String reason) {
+        notePrinter.accept("warning: " + subject + " was skipped: " + reason);
     }
 
     /** Returns those of the broker groups that no request so far has found unreachable or without a leader. */
@@ -287,8 +304,8 @@ public final class BrokerGroupFanOut {
         return CommandFailure.emptyOnFailure(
                         any -> true,
                         () -> admin.describeIfPermitted(group)
-                                .filter(replica -> replica.getLeaderId() == 0)
-                                .isPresent())
+                                .map(replica -> replica.getLeaderId() == 0)
+                                .orElse(group.outage() == Outage.NO_LEADER))
                 .orElse(false);
     }
 

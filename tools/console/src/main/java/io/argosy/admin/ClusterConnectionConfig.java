@@ -18,6 +18,8 @@ import java.util.function.Supplier;
  * @param namespace the namespace of clients that send and receive messages
  * @param secretFile the file with the cluster secret, which takes precedence over the user for admin requests
  * @param user reads the user's credential each time a client is opened
+ * @param readOnly whether the operations change nothing, so that they need not wait for a broker group that is down
+ * @param unresponsiveReplicas shared by all copies of a configuration
  */
 public record ClusterConnectionConfig(
         String endpoints,
@@ -27,11 +29,36 @@ public record ClusterConnectionConfig(
         Optional<Path> secretFile,
         Supplier<Optional<UserCredential>> user,
         Tls tls,
-        RetryListener listener) {
+        RetryListener listener,
+        boolean readOnly,
+        UnresponsiveReplicas unresponsiveReplicas) {
 
     public static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
 
     private static final Duration ATTEMPT_TIMEOUT_MAX = Duration.ofSeconds(3);
+
+    /** Creates a configuration for changes. */
+    public ClusterConnectionConfig(
+            String endpoints,
+            Optional<String> profile,
+            String namespace,
+            Duration timeout,
+            Optional<Path> secretFile,
+            Supplier<Optional<UserCredential>> user,
+            Tls tls,
+            RetryListener listener) {
+        this(
+                endpoints,
+                profile,
+                namespace,
+                timeout,
+                secretFile,
+                user,
+                tls,
+                listener,
+                false,
+                new UnresponsiveReplicas());
+    }
 
     /** @param validationError why these settings are invalid; empty if they are valid */
     public record Tls(
@@ -41,13 +68,19 @@ public record ClusterConnectionConfig(
             Optional<PemFiles> certificate,
             Optional<String> validationError) {}
 
-    /** Receives connection and retry events, so that the CLI can explain a long wait. */
+    /** Receives connection and retry events, so that the CLI can explain a long wait or an incomplete result. */
     public interface RetryListener {
         RetryListener NONE = new RetryListener() {};
 
         default void onConnecting() {}
 
         default void onRetry(String problem) {}
+
+        /** The result lacks the data of this broker group. */
+        default void onBrokerGroupMissing(String name) {}
+
+        /** The result has data of this broker group that may be stale, and lacks the values that need a leader. */
+        default void onBrokerGroupLeaderless(String name) {}
     }
 
     /** Returns a configuration for a local cluster, which uses the cluster secret and no TLS. */
@@ -67,7 +100,27 @@ public record ClusterConnectionConfig(
     /** Returns a copy for servers such as the console, which prints no progress and names no profile in errors. */
     public ClusterConnectionConfig nonInteractive() {
         return new ClusterConnectionConfig(
-                endpoints, Optional.empty(), namespace, timeout, secretFile, user, tls, RetryListener.NONE);
+                endpoints,
+                Optional.empty(),
+                namespace,
+                timeout,
+                secretFile,
+                user,
+                tls,
+                RetryListener.NONE,
+                readOnly,
+                unresponsiveReplicas);
+    }
+
+    /** Returns a copy for operations that change nothing. */
+    public ClusterConnectionConfig asReadOnly() {
+        return new ClusterConnectionConfig(
+                endpoints, profile, namespace, timeout, secretFile, user, tls, listener, true, unresponsiveReplicas);
+    }
+
+    /** Returns how long a read waits for a broker group that is known to be down. */
+    public Duration probeTimeout() {
+        return RequestTimeBudget.probeTimeout(timeout);
     }
 
     /**
@@ -79,7 +132,16 @@ public record ClusterConnectionConfig(
                 ? tls
                 : new Tls(tls.enabled, tls.insecure, tls.caFile, Optional.empty(), tls.validationError);
         return new ClusterConnectionConfig(
-                endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), own, listener);
+                endpoints,
+                profile,
+                namespace,
+                timeout,
+                Optional.empty(),
+                () -> Optional.of(credential),
+                own,
+                listener,
+                readOnly,
+                unresponsiveReplicas);
     }
 
     public boolean hasAdminCredentials() {

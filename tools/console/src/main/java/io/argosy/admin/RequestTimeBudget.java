@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -21,6 +22,9 @@ final class RequestTimeBudget {
 
     /** A replica that has timed out before gets at most the request timeout divided by this number to connect. */
     private static final int UNRESPONSIVE_TIMEOUT_DIVISOR = 5;
+
+    /** A probe gets the request timeout divided by this number, which is one second by default. */
+    private static final int PROBE_TIMEOUT_DIVISOR = 10;
 
     private final Duration timeout;
     private final LongSupplier nanoClock;
@@ -81,7 +85,28 @@ final class RequestTimeBudget {
         return stepTimeout(remaining());
     }
 
+    /** Runs a connection attempt with a short timeout, and returns whether it has used all of it. */
+    boolean probeTimesOut(Consumer<Duration> attempt) {
+        Duration time = probeTimeout(timeout);
+        long startNanos = nanoClock.getAsLong();
+        try {
+            attempt.accept(time);
+            return false;
+        } catch (CommandFailure e) {
+            return nanoClock.getAsLong() - startNanos >= time.toNanos();
+        }
+    }
+
+    /** Returns the time in which a replica that is probably down must show that it is not. */
+    static Duration probeTimeout(Duration timeout) {
+        return atLeastOneStep(timeout.dividedBy(PROBE_TIMEOUT_DIVISOR), timeout);
+    }
+
     private Duration stepTimeout(Duration share) {
+        return atLeastOneStep(share, timeout);
+    }
+
+    private static Duration atLeastOneStep(Duration share, Duration timeout) {
         Duration least = min(STEP_TIMEOUT_MIN, timeout);
         return share.compareTo(least) < 0 ? least : share;
     }

@@ -90,6 +90,22 @@ public final class TopicBrowser implements AutoCloseable {
             String sql,
             StartPosition start,
             @Nullable Integer queue) {
+        this(client, topic, tags, sql, start, queue, Set.of());
+    }
+
+    /** Starts reading all messages, except those in the named broker groups. */
+    public TopicBrowser(RetryingClusterClient client, String topic, StartPosition start, Set<String> skippedGroups) {
+        this(client, topic, Set.of(), "", start, null, skippedGroups);
+    }
+
+    private TopicBrowser(
+            RetryingClusterClient client,
+            String topic,
+            Set<String> tags,
+            String sql,
+            StartPosition start,
+            @Nullable Integer queue,
+            Set<String> skippedGroups) {
         this.client = client;
         this.topic = topic;
         this.tags = parseTags(tags);
@@ -115,7 +131,9 @@ public final class TopicBrowser implements AutoCloseable {
         autoAssigner.ifPresent(assigner -> assigner.add(queues));
         try {
             for (QueueRef queueRef : queues) {
-                startReadingQueue(queueRef, start);
+                if (!skippedGroups.contains(queueRef.group())) {
+                    startReadingQueue(queueRef, start);
+                }
             }
         } catch (ArgosyException e) {
             consumer.close();

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * @param clusterStatus the cluster status; empty if no server has responded yet
  * @param logUsages the space in the log of each broker group
  * @param deadLetters the counts of all dead-letter queues, including those of deleted consumer groups
- * @param staleReason the warnings about broker groups that did not respond; empty if all responded
+ * @param missing the broker groups that did not respond
  * @param lastPollError why the latest poll failed; empty if it succeeded
  * @param clusterDown whether the poll failed because no broker responds
  */
@@ -44,12 +44,12 @@ record CachedClusterSnapshot(
         List<LogUsage> logUsages,
         List<GroupSummary> groups,
         List<DeadLetterTotals> deadLetters,
-        Optional<String> staleReason,
+        MissingData missing,
         Optional<String> lastPollError,
         boolean clusterDown) {
 
     static final CachedClusterSnapshot EMPTY = new CachedClusterSnapshot(
-            0, Optional.empty(), List.of(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
+            0, Optional.empty(), List.of(), List.of(), List.of(), List.of(), MissingData.NONE, Optional.empty(), false);
 
     CachedClusterSnapshot {
         topics = List.copyOf(topics);
@@ -67,7 +67,7 @@ record CachedClusterSnapshot(
                 logUsages,
                 groups,
                 deadLetters,
-                staleReason,
+                missing,
                 Optional.of(reason),
                 noBroker);
     }
@@ -81,7 +81,7 @@ record CachedClusterSnapshot(
                 logUsages,
                 groups,
                 deadLetters,
-                staleReason,
+                missing,
                 lastPollError,
                 clusterDown);
     }
@@ -101,7 +101,7 @@ record CachedClusterSnapshot(
         List<HealthIssue> all = new ArrayList<>(clusterIssues());
         if (all.stream().noneMatch(issue -> issue.kind().affectsExitCode())) {
             lastPollError
-                    .or(() -> staleReason)
+                    .or(() -> missing.isEmpty() ? Optional.empty() : Optional.of(missing.warnings()))
                     .ifPresent(reason -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", reason)));
         }
         all.addAll(ConsumerGroupHealthRules.findIssues(
@@ -114,8 +114,10 @@ record CachedClusterSnapshot(
      *
      * @param seen the cluster status as queried by that user
      * @param seenTopics the topic listing as queried by that user
+     * @param unseen the broker groups that the user's listings lack
      */
-    CachedClusterSnapshot restrictedTo(Status seen, List<ListTopics.Row> seenTopics, Set<String> groupNames) {
+    CachedClusterSnapshot restrictedTo(
+            Status seen, List<ListTopics.Row> seenTopics, Set<String> groupNames, MissingData unseen) {
         Set<String> topicNames =
                 seenTopics.stream().map(row -> row.topic().name()).collect(Collectors.toSet());
         return new CachedClusterSnapshot(
@@ -131,14 +133,14 @@ record CachedClusterSnapshot(
                 deadLetters.stream()
                         .filter(totals -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + totals.group()))
                         .toList(),
-                staleReason,
+                missing.plus(unseen),
                 lastPollError,
                 clusterDown);
     }
 
     /** Returns whether all broker groups reported statistics, which cluster-wide totals require. */
     boolean isComplete() {
-        return staleReason.isEmpty()
+        return missing.isEmpty()
                 && topics.stream().allMatch(topic -> topic.messages.isPresent())
                 && groups.stream().allMatch(group -> group.measurements.stats().hasStats());
     }
@@ -155,7 +157,7 @@ record CachedClusterSnapshot(
 
     /** Returns the total number of dead-letter messages not yet redriven, or empty if it is unknown. */
     OptionalLong pendingDeadLetters() {
-        return staleReason.isEmpty()
+        return missing.isEmpty()
                         && deadLetters.stream()
                                 .allMatch(totals -> totals.pendingRedriveCount().isPresent())
                 ? OptionalLong.of(deadLetters.stream()

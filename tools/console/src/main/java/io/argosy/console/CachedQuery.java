@@ -1,20 +1,17 @@
 package io.argosy.console;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.query.ClusterQuery;
-import io.argosy.admin.query.QueryResult;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Caches a query's result or failure for a few seconds. Thread-safe; concurrent callers wait for one execution. */
-final class CachedQuery<R extends QueryResult> {
+final class CachedQuery<R> {
 
     private static final long TTL_NANOS = Duration.ofSeconds(4).toNanos();
 
-    private final ClusterQueryRunner queryRunner;
-    private final ClusterQuery<R> query;
+    private final Supplier<R> query;
     private final LongSupplier nanoClock;
 
     private long cachedAtNanos;
@@ -22,8 +19,7 @@ final class CachedQuery<R extends QueryResult> {
     /** Returns the last result or rethrows the last failure. Null before the first query. */
     private @Nullable Supplier<R> cachedOutcome;
 
-    CachedQuery(ClusterQueryRunner queryRunner, ClusterQuery<R> query, LongSupplier nanoClock) {
-        this.queryRunner = queryRunner;
+    CachedQuery(Supplier<R> query, LongSupplier nanoClock) {
         this.query = query;
         this.nanoClock = nanoClock;
     }
@@ -31,7 +27,7 @@ final class CachedQuery<R extends QueryResult> {
     synchronized R get() {
         if (cachedOutcome == null || nanoClock.getAsLong() - cachedAtNanos > TTL_NANOS) {
             try {
-                R report = queryRunner.report(query);
+                R report = query.get();
                 cachedOutcome = () -> report;
             } catch (CommandFailure e) {
                 cachedOutcome = () -> {

@@ -171,9 +171,7 @@ final class ClusterPoller implements AutoCloseable {
                     LogUsage.of(topics.report().items()),
                     summarizeGroups(groups.report().items(), deadLetters, nowMillis, complete),
                     deadLetters,
-                    complete
-                            ? Optional.empty()
-                            : Optional.of(groups.complete() ? topics.warnings() : groups.warnings()),
+                    MissingData.of(groups).plus(MissingData.of(topics)),
                     Optional.empty(),
                     false);
             if (complete) {

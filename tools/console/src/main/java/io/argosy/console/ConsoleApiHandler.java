@@ -83,10 +83,9 @@ final class ConsoleApiHandler {
 
     private final ClusterPoller poller;
     private final ClusterQueryRunner queryRunner;
-    private final MessagePageHandler messagePageHandler;
     private final ClusterChangeRunner changes;
     private final BackgroundChangeRunner changeRunner;
-    private final CachedQuery<ListResult<ListClients.Row>> clients;
+    private final CachedQuery<ClusterQueryRunner.Response<ListResult<ListClients.Row>>> clients;
     private final InstantSource clock;
     private final Supplier<CachedClusterSnapshot> visibleSnapshot;
     private final String user;
@@ -111,9 +110,8 @@ final class ConsoleApiHandler {
         this.visibleSnapshot = visibleSnapshot;
         this.user = user;
         this.queryRunner = backend.queryRunner();
-        this.messagePageHandler = new MessagePageHandler(queryRunner);
         this.changes = backend.changeRunner();
-        this.clients = new CachedQuery<>(queryRunner, new ListClients(""), System::nanoTime);
+        this.clients = new CachedQuery<>(() -> queryRunner.runQuery(new ListClients("")), System::nanoTime);
         this.clock = clock;
     }
 
@@ -129,7 +127,7 @@ final class ConsoleApiHandler {
         }
         response.put("now", clock.millis()).put("at", snapshot.timeMillis());
         snapshot.lastPollError().ifPresent(problem -> response.put("problem", problem));
-        snapshot.staleReason().ifPresent(lacks -> response.put("lacks", lacks));
+        addMissingData(response, snapshot.missing());
         List<HealthIssue> issues = snapshot.issues();
         addBadges(response.putObject("marks"), issues);
         response.put("down", snapshot.clusterDown());
@@ -147,6 +145,7 @@ final class ConsoleApiHandler {
             return new JsonResponse(
                     200, response.put("failed", snapshot.lastPollError().orElseThrow()));
         }
+        PageQueries queries = new PageQueries(queryRunner);
         try {
             switch (page) {
                 case "overview" -> addOverview(response, snapshot, issues);
@@ -164,7 +163,7 @@ final class ConsoleApiHandler {
                                 response, "rate", snapshot.sumRates(snapshot.topics(), TopicSummary::writeRate));
                         response.set("logs", LogUsage.FIELDS.toJsonArray(snapshot.logUsages()));
                     } else {
-                        addTopicDetails(response, snapshot, name);
+                        addTopicDetails(queries, response, snapshot, name);
                     }
                 }
                 case "groups" -> {
@@ -174,7 +173,7 @@ final class ConsoleApiHandler {
                                 response, snapshot.groups(), query, GroupSummary::name, order, PagedListJson::json);
                         PagedListJson.putStateCounts(response, snapshot.groups());
                     } else {
-                        addGroupDetails(response, snapshot, name, query);
+                        addGroupDetails(queries, response, snapshot, name, query);
                     }
                 }
                 case "dead" -> {
@@ -190,41 +189,41 @@ final class ConsoleApiHandler {
                         PagedListJson.addPage(
                                 response, pending, query, DeadLetterTotals::group, order, PagedListJson::json);
                     } else {
-                        addDeadLetters(response, snapshot, name, query);
+                        addDeadLetters(queries, response, snapshot, name, query);
                     }
                 }
                 case "messages" -> {
                     if (name.isEmpty()) {
-                        messagePageHandler.addSearchPage(response, snapshot, query);
+                        new MessagePageHandler(queries).addSearchPage(response, snapshot, query);
                     } else {
-                        messagePageHandler.addTrace(response, name, query.getOrDefault("topic", ""));
+                        new MessagePageHandler(queries).addTrace(response, name, query.getOrDefault("topic", ""));
                     }
                 }
                 case "deleted" -> {
-                    addDeletedResources(response, DeletedResource.Kind.TOPIC);
-                    addDeletedResources(response, DeletedResource.Kind.GROUP);
+                    addDeletedResources(queries, response, DeletedResource.Kind.TOPIC);
+                    addDeletedResources(queries, response, DeletedResource.Kind.GROUP);
                 }
                 case "timers" -> {
-                    response.set("hours", delayedMessagesByHour());
-                    response.set("next", queryRunner.runQueryAsJson(new ListDelayedMessages("", "", 20)));
+                    response.set("hours", delayedMessagesByHour(queries));
+                    response.set("next", queries.json(new ListDelayedMessages("", "", 20)));
                 }
                 case "transactions" -> {
                     response.put("most", TRANSACTIONS_MAX);
-                    response.set("list", queryRunner.runQueryAsJson(new ListTransactions(false, TRANSACTIONS_MAX)));
+                    response.set("list", queries.json(new ListTransactions(false, TRANSACTIONS_MAX)));
                 }
                 case "cluster" -> {
                     response.set(
                             "cluster", snapshot.clusterStatus().orElseThrow().json());
-                    addDrainStatus(response, snapshot.clusterStatus().orElseThrow());
+                    addDrainStatus(queries, response, snapshot.clusterStatus().orElseThrow());
                     addIssuesOfPage(response.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
                 }
                 case "backup" -> {
-                    response.set("list", queryRunner.runQueryAsJson(new DescribeBackup()));
+                    response.set("list", queries.json(new DescribeBackup()));
                     addIssuesOfPage(response.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
                 }
-                case "clients" -> clients(response, query);
+                case "clients" -> clients(queries, response, query);
                 case "users" -> {
-                    DescribeUsers.Result users = queryRunner.report(new DescribeUsers());
+                    DescribeUsers.Result users = queries.report(new DescribeUsers());
                     response.setAll(users.json());
                     var all = users.settings().getUsersList();
                     PagedListJson.addPage(
@@ -237,12 +236,20 @@ final class ConsoleApiHandler {
         } catch (CommandFailure e) {
             response.put("failed", e.getMessage()).put("refused", e.isPermanent());
         }
+        addMissingData(response, snapshot.missing().plus(queries.missing()));
         return new JsonResponse(200, response);
     }
 
+    private static void addMissingData(ObjectNode response, MissingData missing) {
+        if (!missing.isEmpty()) {
+            response.put("lacks", missing.warnings());
+            missing.brokerGroups().forEach(response.putArray("missingBrokerGroups")::add);
+        }
+    }
+
     /** Adds the most recently deleted topics or consumer groups, and the number of all restorable ones. */
-    private void addDeletedResources(ObjectNode response, DeletedResource.Kind kind) {
-        ListResult<DeletedResource> all = queryRunner.report(new ListDeletedResources(kind));
+    private void addDeletedResources(PageQueries queries, ObjectNode response, DeletedResource.Kind kind) {
+        ListResult<DeletedResource> all = queries.report(new ListDeletedResources(kind));
         ArrayNode shown =
                 response.putObject(kind.command).put("all", all.items().size()).putArray("items");
         all.items().stream().limit(DELETED_RESOURCES_SHOWN_MAX).map(all::json).forEach(shown::add);
@@ -252,10 +259,10 @@ final class ConsoleApiHandler {
      * Counts the delayed messages that are due in the next 24 hours. Uses 15-minute intervals, so that the browser can
      * group them into hours of its own time zone. Returns an empty object if the user may not see cluster-wide counts.
      */
-    private JsonNode delayedMessagesByHour() {
+    private JsonNode delayedMessagesByHour(PageQueries queries) {
         return CommandFailure.emptyOnFailure(
                         CommandFailure::isPermanent,
-                        () -> queryRunner.runQueryAsJson(new CountDelayedMessages(Duration.ofMinutes(15), 96)))
+                        () -> queries.json(new CountDelayedMessages(Duration.ofMinutes(15), 96)))
                 .orElseGet(JsonDocuments::newObject);
     }
 
@@ -291,11 +298,11 @@ final class ConsoleApiHandler {
     }
 
     /** Adds to the response what still prevents the removal of each broker group that is being drained. */
-    private void addDrainStatus(ObjectNode response, CachedClusterSnapshot.Status cluster) {
+    private void addDrainStatus(PageQueries queries, ObjectNode response, CachedClusterSnapshot.Status cluster) {
         ObjectNode left = response.putObject("left");
         if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
             for (ListBrokerGroups.Row row :
-                    queryRunner.report(new ListBrokerGroups()).items()) {
+                    queries.report(new ListBrokerGroups()).items()) {
                 row.drainStatus()
                         .ifPresent(data -> left.set(
                                 row.group().name(), data.remainingItemFields().toJsonArray(data.remainingItems())));
@@ -364,8 +371,9 @@ final class ConsoleApiHandler {
                 .forEach(name -> found.addObject().put("page", "topics").put("name", name));
     }
 
-    private void addTopicDetails(ObjectNode response, CachedClusterSnapshot snapshot, String name) {
-        response.set("topic", queryRunner.runQueryAsJson(new DescribeTopic(name)));
+    private void addTopicDetails(
+            PageQueries queries, ObjectNode response, CachedClusterSnapshot snapshot, String name) {
+        response.set("topic", queries.json(new DescribeTopic(name)));
         snapshot.topic(name).ifPresent(topic -> response.set("figures", PagedListJson.json(topic, clock.millis())));
         List<GroupSummary> all = snapshot.groups().stream()
                 .filter(group -> group.topics().contains(name))
@@ -386,7 +394,11 @@ final class ConsoleApiHandler {
      *     still current
      */
     private void addDeadLetters(
-            ObjectNode response, CachedClusterSnapshot snapshot, String group, Map<String, String> query) {
+            PageQueries queries,
+            ObjectNode response,
+            CachedClusterSnapshot snapshot,
+            String group,
+            Map<String, String> query) {
         Optional<DeadLetterTotals> sum = snapshot.deadLettersOf(group);
         sum.ifPresent(deadLetters -> response.set("figures", PagedListJson.json(deadLetters)));
         String counted =
@@ -395,28 +407,33 @@ final class ConsoleApiHandler {
         if (counted.equals(query.get("counted"))) {
             return;
         }
-        var reasons =
-                queryRunner.report(new CountFailureReasons(group, CountFailureReasons.MESSAGES_PER_QUEUE_DEFAULT));
+        var reasons = queries.report(new CountFailureReasons(group, CountFailureReasons.MESSAGES_PER_QUEUE_DEFAULT));
         response.set("letters", reasons.document());
         if (reasons.storedCount() > 0) {
             var newest = FindMessagesRequest.newBuilder()
                     .setNewestFirst(true)
                     .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group);
-            response.set(
-                    "newest", queryRunner.runQueryAsJson(new FindMessages(newest.build(), "", "", DEAD_LETTERS_SHOWN)));
+            response.set("newest", queries.json(new FindMessages(newest.build(), "", "", DEAD_LETTERS_SHOWN)));
+        }
+        if (!queries.missing().isEmpty()) {
+            response.put("counted", counted + " partial"); // The next request reads the messages again.
         }
     }
 
     private void addGroupDetails(
-            ObjectNode response, CachedClusterSnapshot snapshot, String name, Map<String, String> query) {
-        DescribeGroup.Result described = queryRunner.report(new DescribeGroup(name));
+            PageQueries queries,
+            ObjectNode response,
+            CachedClusterSnapshot snapshot,
+            String name,
+            Map<String, String> query) {
+        DescribeGroup.Result described = queries.report(new DescribeGroup(name));
         response.set("group", described.document());
         Optional<GroupSummary> seen = snapshot.group(name);
         if (seen.isPresent()) {
             ObjectNode figures = PagedListJson.json(seen.get());
             response.set("figures", figures);
             ArrayNode reasons = response.putArray("reasons");
-            List<ListClients.Row> clients = clientsOf(name);
+            List<ListClients.Row> clients = clientsOf(queries, name);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
                 GroupMeasurements measurements = seen.get()
                         .measurements()
@@ -436,8 +453,9 @@ final class ConsoleApiHandler {
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
                 // The headline and the chart's last point must equal the sum of the queues, which is newer than the
                 // poll.
-                long lag =
-                        described.queues().isEmpty() ? seen.get().measurements().lag() : described.lag();
+                long lag = described.queues().isEmpty() || !queries.missing().isEmpty()
+                        ? seen.get().measurements().lag()
+                        : described.lag();
                 figures.put("lag", lag);
                 past.set(past.size() - 1, lag);
             }
@@ -445,12 +463,12 @@ final class ConsoleApiHandler {
     }
 
     /** Returns the group's connected and recently disconnected consumers, or an empty list if the query fails. */
-    private List<ListClients.Row> clientsOf(String group) {
+    private List<ListClients.Row> clientsOf(PageQueries queries, String group) {
         // Ignore any failure to list the consumers, as happens without a leader or with older brokers. The rest of the
         // consumer group's page is still useful.
         return CommandFailure.emptyOnFailure(
                         any -> true,
-                        () -> queryRunner.report(new ListClients(group)).items())
+                        () -> queries.report(new ListClients(group)).items())
                 .orElse(List.of());
     }
 
@@ -466,8 +484,8 @@ final class ConsoleApiHandler {
     }
 
     /** Adds one page of the client list, which has a row for each client and broker group. */
-    private void clients(ObjectNode response, Map<String, String> query) {
-        ListResult<ListClients.Row> all = clients.get();
+    private void clients(PageQueries queries, ObjectNode response, Map<String, String> query) {
+        ListResult<ListClients.Row> all = queries.report(clients);
         List<ListClients.Row> found = all.items().stream()
                 .filter(row -> row.isConnected() || !row.client().getGroup().equals(TopicBrowser.READER_GROUP))
                 .filter(row -> PagedListJson.nameContains(clientIdAndGroupKey(row), query.getOrDefault("find", "")))

@@ -20,10 +20,10 @@ final class MessagePageHandler {
 
     private static final int SKIPPED_MESSAGES_MAX = 100_000;
 
-    private final ClusterQueryRunner queryRunner;
+    private final PageQueries queries;
 
-    MessagePageHandler(ClusterQueryRunner queryRunner) {
-        this.queryRunner = queryRunner;
+    MessagePageHandler(PageQueries queries) {
+        this.queries = queries;
     }
 
     /**
@@ -59,8 +59,7 @@ final class MessagePageHandler {
         String from = withDefaultZone(query.getOrDefault("from", ""));
         String to = withDefaultZone(query.getOrDefault("to", ""));
         // One extra message shows whether there is another page.
-        var found =
-                queryRunner.runQuery(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE_SIZE + 1));
+        var found = queries.runQuery(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE_SIZE + 1));
         List<DisplayMessage> items = found.report().matches().messages();
         int end = Math.min(items.size(), skip + PagedListJson.PAGE_SIZE);
         JsonNode all = found.report().json().path("items");
@@ -74,7 +73,7 @@ final class MessagePageHandler {
             var byId = new FindMessages(filter.clearKey().setMessageId(key).build(), from, to, 1);
             response.put(
                     "foundAsId",
-                    !queryRunner.runQuery(byId).report().matches().messages().isEmpty());
+                    !queries.runQuery(byId).report().matches().messages().isEmpty());
         }
         if (items.size() > end) {
             addNextPageCursor(response.putObject("older"), items.subList(0, end));
@@ -109,7 +108,7 @@ final class MessagePageHandler {
 
     void addTrace(ObjectNode response, String id, String topic) {
         try {
-            response.set("life", queryRunner.runQueryAsJson(new ExplainMessage(id, topic, "")));
+            response.set("life", queries.json(new ExplainMessage(id, topic, "")));
         } catch (CommandFailure e) {
             if (!e.isPermanent()) {
                 throw e;

@@ -2,10 +2,10 @@ package io.argosy.console;
 
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.health.GroupStatsSample;
-import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.admin.query.ListGroups;
-import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
+import io.argosy.console.CachedClusterSnapshot.Status;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -14,21 +14,20 @@ import java.util.stream.Collectors;
 
 /**
  * Restricts the console's cached cluster snapshot to what one user may see. To learn what that is, it lists topics and
- * consumer groups with the user's credentials, so the brokers apply the user's permissions.
+ * consumer groups with the user's credentials, so the brokers apply the user's permissions. It ignores the listings of
+ * a broker group with outdated permissions, because a name in them would reveal the data of all broker groups.
  */
 final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
 
+    private record Visible(Status status, List<ListTopics.Row> topics, Set<String> groupNames, MissingData missing) {}
+
     private final ClusterPoller poller;
-    private final CachedQuery<DescribeCluster.Result> clusterQuery;
-    private final CachedQuery<ListResult<ListTopics.Row>> topicsQuery;
-    private final CachedQuery<ListResult<GroupStatsSample>> groupsQuery;
+    private final CachedQuery<Visible> visible;
 
     /** @param reader runs queries as the user */
     UserSnapshotFilter(ClusterPoller poller, ClusterQueryRunner reader, LongSupplier nanoClock) {
         this.poller = poller;
-        this.clusterQuery = new CachedQuery<>(reader, ClusterPoller.STATUS_QUERY, nanoClock);
-        this.topicsQuery = new CachedQuery<>(reader, new ListTopics(), nanoClock);
-        this.groupsQuery = new CachedQuery<>(reader, new ListGroups(), nanoClock);
+        this.visible = new CachedQuery<>(() -> queryVisible(new PageQueries(reader)), nanoClock);
     }
 
     @Override
@@ -39,17 +38,33 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
         }
         if (all.clusterDown()) {
             // No broker is available to check the user's permissions, so show nothing.
-            return all.restrictedTo(CachedClusterSnapshot.Status.HIDDEN, List.of(), Set.of());
+            return all.restrictedTo(Status.HIDDEN, List.of(), Set.of(), MissingData.NONE);
         }
         try {
-            return all.restrictedTo(
-                    CachedClusterSnapshot.Status.of(clusterQuery.get()),
-                    topicsQuery.get().items(),
-                    groupsQuery.get().items().stream()
-                            .map(GroupStatsSample::name)
-                            .collect(Collectors.toSet()));
+            Visible own = visible.get();
+            return all.restrictedTo(own.status, own.topics, own.groupNames, own.missing);
         } catch (CommandFailure e) {
             return CachedClusterSnapshot.EMPTY.withStaleReason(e.getMessage(), false);
         }
+    }
+
+    private static Visible queryVisible(PageQueries queries) {
+        Status status = Status.of(queries.report(ClusterPoller.STATUS_QUERY));
+        List<String> outdated = status.groups().size() > 1
+                ? queries.report(new DescribeCurrentUser()).outdatedBrokerGroups()
+                : List.of();
+        List<ListTopics.Row> topics = queries.report(new ListTopics()).items().stream()
+                .filter(row -> !outdated.contains(row.brokerGroup()))
+                .toList();
+        Set<String> groupNames = queries.report(new ListGroups()).items().stream()
+                .filter(row -> !outdated.contains(row.brokerGroup()))
+                .map(GroupStatsSample::name)
+                .collect(Collectors.toSet());
+        MissingData missing = queries.missing();
+        for (String name : outdated) {
+            missing = missing.plus(new MissingData(
+                    List.of(name), "warning: broker group " + name + " was skipped: its permissions are outdated"));
+        }
+        return new Visible(status, topics, groupNames, missing);
     }
 }

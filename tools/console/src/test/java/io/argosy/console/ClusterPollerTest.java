@@ -202,8 +202,7 @@ class ClusterPollerTest {
         exitCode = 5;
 
         assertThat(pollAfter(10).state()).isEqualTo(ConsumerGroupHealth.UNKNOWN);
-        assertThat(poller.snapshot().staleReason())
-                .hasValueSatisfying(text -> assertThat(text).contains("g2"));
+        assertThat(poller.snapshot().missing().warnings()).contains("g2");
     }
 
     @Test

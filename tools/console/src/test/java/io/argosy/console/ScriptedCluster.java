@@ -85,13 +85,13 @@ interface ScriptedCluster {
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
             public <R extends QueryResult> Response<R> runQuery(ClusterQuery<R> query) {
                 ChangeOutput response = runScript(script, query);
-                return new Response<>(
-                        (R) toReport(query, parse(response)), response.exitCode() == CliExitCodes.OK, response.err());
+                return toResponse((R) toReport(query, parse(response)), response);
             }
 
             @Override
-            public JsonNode runQueryAsJson(ClusterQuery<?> query) {
-                return parse(runScript(script, query));
+            public Response<JsonNode> runQueryAsJson(ClusterQuery<?> query) {
+                ChangeOutput response = runScript(script, query);
+                return toResponse(parse(response), response);
             }
         };
         return new ConsoleBackend(
@@ -102,6 +102,12 @@ interface ScriptedCluster {
                                 "resume",
                                 ((ConfigureGroup) change).request().getName()),
                         false));
+    }
+
+    /** A partial result lacks broker group g2. */
+    private static <R> ClusterQueryRunner.Response<R> toResponse(R report, ChangeOutput output) {
+        boolean complete = output.exitCode() == CliExitCodes.OK;
+        return new ClusterQueryRunner.Response<>(report, complete, output.err(), complete ? List.of() : List.of("g2"));
     }
 
     private static ChangeOutput runScript(ScriptedCluster script, ClusterQuery<?> query) {
@@ -125,10 +131,12 @@ interface ScriptedCluster {
         if (query instanceof DescribeCurrentUser) {
             AccessMode mode = AccessMode.valueOf(
                     "ACCESS_MODE_" + json.path("access").asText("off").toUpperCase(Locale.ROOT));
-            return new DescribeCurrentUser.Result(DescribeCallerResponse.newBuilder()
-                    .setUser(json.path("user").asText())
-                    .setAccess(mode)
-                    .build());
+            return new DescribeCurrentUser.Result(
+                    DescribeCallerResponse.newBuilder()
+                            .setUser(json.path("user").asText())
+                            .setAccess(mode)
+                            .build(),
+                    List.of());
         }
         if (query instanceof DescribeCluster) {
             List<HealthIssue> issues = Samples.mapItems(

@@ -141,8 +141,13 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
 
     void describeCaller(DescribeCallerRequest request, AdminCall<DescribeCallerResponse> call) {
         AdminCaller operator = AdminCaller.current();
-        ClusterSettings settings = current();
         DescribeCallerResponse.Builder response = DescribeCallerResponse.newBuilder();
+        dependencies
+                .state()
+                .settings()
+                .current()
+                .ifPresent(own -> response.setSettings(ClusterSettingsConverter.toProto(own.version())));
+        ClusterSettings settings = current();
         operator.token().map(TokenCheckHandler::toProto).ifPresent(response::setToken);
         call.respond(response.setStatus(AdminResponses.OK)
                 .setUser(operator.user())

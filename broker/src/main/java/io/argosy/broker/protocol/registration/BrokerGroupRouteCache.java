@@ -6,6 +6,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AutoCreate;
 import io.argosy.proto.v1.DescribeRoutesRequest;
 import io.argosy.proto.v1.DescribeRoutesResponse;
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.GroupRoutes;
 import io.argosy.proto.v1.KnownTopics;
@@ -69,6 +70,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     private volatile Map<String, CachedGroup> cachedGroups = Map.of();
     private volatile Optional<BrokerGroup> ownRoute = Optional.empty();
+    private volatile Map<String, GroupOutage> outages = Map.of();
     private final AtomicInteger highestBrokerNameCount = new AtomicInteger();
     private volatile boolean loaded;
     private volatile boolean nameServerServesQueueLists;
@@ -167,6 +169,11 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 && ownRoute.stream()
                         .flatMap(group -> group.replicas().stream())
                         .anyMatch(replica -> replica.id() == replicaId && replica.connected());
+    }
+
+    /** Returns the outage of any broker group, including this one. None is known while no name server responds. */
+    GroupOutage outageOf(String group) {
+        return outages.getOrDefault(group, GroupOutage.GROUP_OUTAGE_NONE);
     }
 
     /** Returns a number that changes when the replica restarts; 0 if no name server has reported the replica. */
@@ -354,6 +361,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private void onFetchFailed(Throwable failure) {
         channels.disconnect();
         failedFetchCount.incrementAndGet();
+        outages = Map.of();
         String issue = String.valueOf(failure.getMessage());
         if (!issue.equals(lastIssue)) {
             lastIssue = issue;
@@ -401,6 +409,9 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         immovableTopics.update(reported);
         cachedGroups = now;
         ownRoute = ownNow;
+        outages = response.getGroupsList().stream()
+                .filter(view -> view.getOutage() != GroupOutage.UNRECOGNIZED)
+                .collect(Collectors.toUnmodifiableMap(GroupRoutes::getName, GroupRoutes::getOutage));
         nameServerServesQueueLists = response.getServesQueueLists();
         loaded = true;
     }

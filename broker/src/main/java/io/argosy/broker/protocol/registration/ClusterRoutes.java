@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.wire.route.RouteSource;
 import java.util.Comparator;
 import java.util.List;
@@ -56,6 +57,11 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
     @Override
     public int newestAcceptedBatchVersion(String group) {
         return localRoutes.newestAcceptedBatchVersion(group);
+    }
+
+    @Override
+    public GroupOutage outageOf(String group) {
+        return remoteRoutes.outageOf(group);
     }
 
     @Override

@@ -28,7 +28,9 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> reply) {
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder();
         for (BrokerGroup group : source.allBrokerGroups()) {
-            response.addGroups(toGroupView(group).setBatchVersion(source.newestAcceptedBatchVersion(group.name())));
+            response.addGroups(toGroupView(group)
+                    .setBatchVersion(source.newestAcceptedBatchVersion(group.name()))
+                    .setOutage(source.outageOf(group.name())));
         }
         for (RejectedReplica rejected : source.rejectedReplicas()) {
             response.addRefused(RefusedReplica.newBuilder()

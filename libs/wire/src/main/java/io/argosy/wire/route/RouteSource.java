@@ -1,5 +1,6 @@
 package io.argosy.wire.route;
 
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.PartitionMapInfo;
 import io.argosy.proto.v1.QueueList;
 import io.argosy.proto.v1.TopicRoute;
@@ -56,6 +57,22 @@ public interface RouteSource {
      */
     default int newestAcceptedBatchVersion(String group) {
         return 0;
+    }
+
+    /** Returns the outage of the broker group that a name server has observed. */
+    default GroupOutage outageOf(String group) {
+        return GroupOutage.GROUP_OUTAGE_NONE;
+    }
+
+    /** Returns the preferred broker group, unless it has an outage and another one is available. */
+    default BrokerGroup avoidOutage(BrokerGroup preferred) {
+        if (outageOf(preferred.name()) == GroupOutage.GROUP_OUTAGE_NONE) {
+            return preferred;
+        }
+        return allBrokerGroups().stream()
+                .filter(group -> group.available() && outageOf(group.name()) == GroupOutage.GROUP_OUTAGE_NONE)
+                .findFirst()
+                .orElse(preferred);
     }
 
     /** Returns the topic's queues in each broker group, sorted by group name. Empty for an unknown topic. */

@@ -7,6 +7,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ConnectionFailureProbe;
 import io.argosy.admin.FileErrorText;
 import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.UnresponsiveReplicas;
 import io.argosy.admin.UserCredential;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.oidc.OidcClient;
@@ -96,6 +97,8 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     private @Nullable ConnectionDefaults defaults;
 
     private String namespace = "";
+
+    private final UnresponsiveReplicas unresponsiveReplicas = new UnresponsiveReplicas();
 
     /** Whether {@link #onConnecting} has already scheduled its reachability check. */
     private boolean reachabilityCheckScheduled;
@@ -300,7 +303,9 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                 secretFile(),
                 this::credential,
                 encryption,
-                this);
+                this,
+                ReadOnlyCommands.contains(command()),
+                unresponsiveReplicas);
     }
 
     public RetryingClusterClient client() {
@@ -328,6 +333,20 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     public void onRetry(String problem) {
         if (output().isTable()) {
             printNote("argosy: " + problem + "; retrying for " + Durations.format(timeout()));
+        }
+    }
+
+    @Override
+    public void onBrokerGroupMissing(String name) {
+        if (ReadOnlyCommands.contains(command())) {
+            unavailableBrokerGroups().addMissing(name);
+        }
+    }
+
+    @Override
+    public void onBrokerGroupLeaderless(String name) {
+        if (ReadOnlyCommands.contains(command())) {
+            unavailableBrokerGroups().addLeaderless(name);
         }
     }
 

@@ -16,6 +16,7 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.wire.name.DeadLetterProperties;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -72,7 +73,7 @@ public final class DlqCommand extends ParentCommand {
                 "With -o json, the output contains each complete message."
             },
             footer = {"argosy dlq show billing", "argosy dlq show billing --count 10 -o json"})
-    static final class Show extends ClusterClientCommand implements Runnable {
+    static final class Show extends ClusterClientCommand implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
         private String group = "";
 
@@ -86,12 +87,18 @@ public final class DlqCommand extends ParentCommand {
         private int count = 100;
 
         @Override
-        public void run() {
-            List<ReceivedMessage> deadLetters = readDeadLetters();
+        public Integer call() {
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
+            List<ReceivedMessage> deadLetters = readDeadLetters(fanOut);
+            if (id != null && deadLetters.isEmpty()) {
+                fanOut.requireAllAvailable("may have the message", "or check 'argosy cluster status'");
+            }
             CommandFailure.rejectIfPresent(
                     id != null && deadLetters.isEmpty(),
                     "consumer group " + group + " has no dead-letter message with the ID " + id);
-            if (deadLetters.isEmpty() && connection.output().isTable()) {
+            if (deadLetters.isEmpty()
+                    && fanOut.missingGroups().isEmpty()
+                    && connection.output().isTable()) {
                 connection.printNote("argosy: there are no dead-letter messages for consumer group " + group);
             }
             connection
@@ -101,16 +108,18 @@ public final class DlqCommand extends ParentCommand {
                             deadLetters.stream().map(DisplayMessage::of).toList(),
                             FIELDS);
             connection.warnIfLimitReached(deadLetters.size(), "--count", count);
+            return fanOut.exitCode();
         }
 
-        private List<ReceivedMessage> readDeadLetters() {
+        private List<ReceivedMessage> readDeadLetters(BrokerGroupFanOut fanOut) {
             List<ReceivedMessage> deadLetters = new ArrayList<>();
-            DeadLetterQueueReader.read(connection.config(), group, TopicBrowser.start("beginning"), deadLetter -> {
-                if (deadLetters.size() < count && (id == null || id.equalsIgnoreCase(deadLetter.messageId()))) {
-                    deadLetters.add(deadLetter);
-                }
-                return deadLetters.size() < count;
-            });
+            DeadLetterQueueReader.read(
+                    connection.config(), fanOut, group, TopicBrowser.start("beginning"), deadLetter -> {
+                        if (deadLetters.size() < count && (id == null || id.equalsIgnoreCase(deadLetter.messageId()))) {
+                            deadLetters.add(deadLetter);
+                        }
+                        return deadLetters.size() < count;
+                    });
             return deadLetters;
         }
 

@@ -5,6 +5,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.CountFailureReasons;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.output.TerminalTable;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
             "Redriven messages are included. A message that failed again after a redrive is counted once, with its latest failure."
         },
         footer = "argosy dlq reasons billing")
-final class DlqReasonsCommand extends ClusterClientCommand implements Runnable {
+final class DlqReasonsCommand extends ClusterClientCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
     private String group = "";
@@ -32,10 +33,10 @@ final class DlqReasonsCommand extends ClusterClientCommand implements Runnable {
     private long count = CountFailureReasons.MESSAGES_PER_QUEUE_DEFAULT;
 
     @Override
-    public void run() {
+    public Integer call() {
         CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
-        var found = new CountFailureReasons(group, count)
-                .run(connection.config(), new BrokerGroupFanOut(connection::printNote));
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
+        var found = new CountFailureReasons(group, count).run(connection.config(), fanOut);
         long again = found.readCount()
                 - found.causes().stream()
                         .mapToLong(CountFailureReasons.CauseCount::count)
@@ -48,5 +49,6 @@ final class DlqReasonsCommand extends ClusterClientCommand implements Runnable {
                         + (found.causes().isEmpty()
                                 ? ""
                                 : TerminalTable.render(CountFailureReasons.FIELDS, found.causes())));
+        return fanOut.exitCode();
     }
 }

@@ -95,9 +95,10 @@ public final class MessageCommand extends ParentCommand {
 
         @Override
         public void run() {
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             boolean complete = true;
             for (String wanted : MessageFinder.idSpellings(id)) {
-                Result result = search(wanted);
+                Result result = search(wanted, fanOut);
                 Optional<DisplayMessage> message = result.messages().stream()
                         .filter(found -> topic.isEmpty() || topic.equals(found.originTopic()))
                         .min(COPY_PREFERENCE_ORDER);
@@ -109,14 +110,13 @@ public final class MessageCommand extends ParentCommand {
                 }
                 complete &= result.complete();
             }
-            throw MessageFinder.notFound(id.strip(), complete);
+            throw MessageFinder.notFound(id.strip(), complete, fanOut);
         }
 
-        private Result search(String wanted) {
+        private Result search(String wanted, BrokerGroupFanOut fanOut) {
             var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
             try (AdminClient admin = connection.openAdminClient()) {
-                return new MessageFinder(admin, new BrokerGroupFanOut(connection::printNote))
-                        .find(admin.groups(), request, 100);
+                return new MessageFinder(admin, fanOut).find(admin.groups(), request, 100);
             }
         }
 

@@ -26,17 +26,23 @@ public class OutputOptions {
                     + " columns that do not fit the terminal. The other formats include all fields")
     private OutputFormat format = OutputFormat.TABLE;
 
+    private final UnavailableBrokerGroups unavailableBrokerGroups = new UnavailableBrokerGroups();
+
+    protected final UnavailableBrokerGroups unavailableBrokerGroups() {
+        return unavailableBrokerGroups;
+    }
+
     public final CommandSpec command() {
         return command;
     }
 
     public final ResultPrinter output() {
-        return new ResultPrinter(format, StandardOutput.escapingWriterIfTerminal(out()));
+        return new ResultPrinter(format, StandardOutput.escapingWriterIfTerminal(out()), unavailableBrokerGroups);
     }
 
     /** Like {@link #output}, but does not escape control characters on a terminal. */
     public final ResultPrinter rawOutput() {
-        return new ResultPrinter(format, out());
+        return new ResultPrinter(format, out(), unavailableBrokerGroups);
     }
 
     public final void printResult(String kind, ObjectNode body, Supplier<String> text) {

@@ -28,10 +28,16 @@ public final class ResultPrinter {
 
     private final OutputFormat format;
     private final PrintWriter out;
+    private final UnavailableBrokerGroups unavailable;
 
-    ResultPrinter(OutputFormat format, PrintWriter out) {
+    ResultPrinter(OutputFormat format, PrintWriter out, UnavailableBrokerGroups unavailable) {
         this.format = format;
         this.out = out;
+        this.unavailable = unavailable;
+    }
+
+    private ObjectNode document(String kind, ObjectNode body) {
+        return unavailable.addTo(JsonDocuments.document(kind, body));
     }
 
     public boolean isTable() {
@@ -41,9 +47,9 @@ public final class ResultPrinter {
     public void printDocument(String kind, ObjectNode body, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());
-            case JSON -> out.println(prettyJson(JsonDocuments.document(kind, body)));
-            case JSONL -> out.println(JsonDocuments.document(kind, body));
-            case YAML -> out.print(toYaml(JsonDocuments.document(kind, body)));
+            case JSON -> out.println(prettyJson(document(kind, body)));
+            case JSONL -> out.println(document(kind, body));
+            case YAML -> out.print(toYaml(document(kind, body)));
         }
         out.flush();
     }
@@ -54,7 +60,7 @@ public final class ResultPrinter {
      */
     public void printStreamItem(String kind, ObjectNode body, Supplier<String> text) {
         if (format == OutputFormat.JSON) {
-            out.println(JsonDocuments.document(kind, body));
+            out.println(document(kind, body));
             out.flush();
         } else {
             printDocument(kind, body, text);
@@ -77,9 +83,9 @@ public final class ResultPrinter {
     public void printList(String kind, List<ObjectNode> items, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());
-            case JSON -> out.println(prettyJson(JsonDocuments.listDocument(kind, items)));
-            case JSONL -> items.forEach(item -> out.println(JsonDocuments.document(kind, item)));
-            case YAML -> out.print(toYaml(JsonDocuments.listDocument(kind, items)));
+            case JSON -> out.println(prettyJson(unavailable.addTo(JsonDocuments.listDocument(kind, items))));
+            case JSONL -> items.forEach(item -> out.println(document(kind, item)));
+            case YAML -> out.print(toYaml(unavailable.addTo(JsonDocuments.listDocument(kind, items))));
         }
         out.flush();
     }

@@ -31,6 +31,7 @@ public final class WatchLoop {
             boolean seen = false;
             while (!options.isOutputBroken()) {
                 try {
+                    options.unavailableBrokerGroups().clear();
                     runWithPrintLock(query.get());
                     seen = true;
                 } catch (CommandFailure e) {

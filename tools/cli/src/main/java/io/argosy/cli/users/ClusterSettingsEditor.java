@@ -169,7 +169,18 @@ public final class ClusterSettingsEditor {
 
     /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
     public ClusterSettings read() {
-        return SettingsVersions.parse(newestSettings(readSettingsOfAllGroups()));
+        List<BrokerGroupCopy> copies = readSettingsOfAllGroups();
+        Optional<SettingsTable> newest = newestSettings(copies);
+        for (Group group : groups) {
+            boolean mayBeHome =
+                    newest.isEmpty() || newest.get().getStamp().getHome().equals(group.name());
+            if (admin.config().readOnly() && mayBeHome && copies.stream().noneMatch(copy -> copy.group.equals(group))) {
+                admin.config().listener().onBrokerGroupMissing(group.name());
+                notePrinter.accept("warning: broker group " + group.name()
+                        + " is unavailable, and may have newer users and permissions");
+            }
+        }
+        return SettingsVersions.parse(newest);
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */

@@ -1,6 +1,7 @@
 package io.argosy.cli.servers;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.argosy.cli.servers.ConsoleTab.approve;
+import static io.argosy.cli.servers.ConsoleTab.queryOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +10,6 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.UserCredential;
-import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.oidc.OidcClient;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
@@ -21,23 +21,14 @@ import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.FakeIdentityProvider;
 import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.URLDecoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,7 +51,6 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
 
     private static final String PUBLIC_URL = "https://tools.example/argosy";
 
-    private final HttpClient http = HttpClient.newHttpClient();
     private final Queue<String> responses = new ConcurrentLinkedQueue<>();
     private volatile Instant now = Instant.EPOCH;
     private String secret = "";
@@ -103,7 +93,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
                         credential -> ConsoleBackend.of(own.asUser(credential)))),
                 () -> now,
                 new SecureRandom());
-        await().until(() -> new Tab().get("overview").path("wants").asText().equals("user"));
+        await().until(() -> newTab().get("overview").path("wants").asText().equals("user"));
     }
 
     @AfterEach
@@ -117,7 +107,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     /** https://github.com/tchiotludo/akhq/issues/1666 and https://github.com/tchiotludo/akhq/issues/1485 */
     @Test
     void redirectUriIsThePublicUrlWhateverTheRequestSays() throws Exception {
-        assertThat(queryOf(new Tab().start().path("url").asText()))
+        assertThat(queryOf(newTab().start().path("url").asText()))
                 .containsEntry("redirect_uri", PUBLIC_URL + "/")
                 .containsEntry("code_challenge_method", "S256")
                 .containsKeys("state", "nonce")
@@ -131,7 +121,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
                         Stream.of("mq-admins"), IntStream.range(0, 400).mapToObj(i -> "department-" + i))
                 .toList();
 
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
 
         assertThat(tab.cookie).hasSizeLessThan(100);
         assertThat(tab.get("topics").path("person").asText()).isEqualTo("anna@example.com");
@@ -150,7 +140,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
 
         for (var signer : signersByCause.entrySet()) {
             provider.idTokenSigner = signer.getValue();
-            Tab tab = new Tab();
+            ConsoleTab tab = newTab();
 
             assertThat(tab.logIn().path("error").asText()).contains("ID token", signer.getKey());
             assertThat(tab.cookie).isEmpty();
@@ -160,8 +150,8 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     /** https://github.com/grafana/grafana/issues/7996 */
     @Test
     void loginsInTwoTabsAreIndependentAndEachWorksOnce() throws Exception {
-        Tab first = new Tab();
-        Tab second = new Tab();
+        ConsoleTab first = newTab();
+        ConsoleTab second = newTab();
         JsonNode firstStart = first.start();
         JsonNode secondStart = second.start();
         Map<String, String> response = approve(firstStart);
@@ -173,8 +163,8 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
 
     @Test
     void responseOfAnotherLoginAndALateResponseAreRejected() throws Exception {
-        Tab tab = new Tab();
-        assertThat(tab.finish(tab.start(), approve(new Tab().start())).toString())
+        ConsoleTab tab = newTab();
+        assertThat(tab.finish(tab.start(), approve(newTab().start())).toString())
                 .contains("belongs to another login");
 
         JsonNode started = tab.start();
@@ -186,7 +176,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     /** https://github.com/tchiotludo/akhq/issues/607 */
     @Test
     void rejectionByTheProviderOrTheBrokerHasACause() throws Exception {
-        Tab tab = new Tab();
+        ConsoleTab tab = newTab();
         JsonNode started = tab.start();
         String state = approve(started).getOrDefault("state", "");
         assertThat(tab.finish(started, Map.of("state", state, "error", "access_denied", "error_description", "no"))
@@ -202,7 +192,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     void loginPageThatIsNotHttpsIsRejected() throws Exception {
         provider.discoveryOverrides.put("authorization_endpoint", "http://sso.example/authorize");
 
-        assertThat(new Tab().start().path("error").asText()).contains("must be an https:// URL");
+        assertThat(newTab().start().path("error").asText()).contains("must be an https:// URL");
     }
 
     /** https://github.com/argoproj/argo-cd/issues/12833 */
@@ -217,7 +207,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     /** https://github.com/grafana/grafana/issues/31360 */
     @Test
     void concurrentRequestsRenewTheTokensOnce() throws Exception {
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
         int issued = provider.issuedTokens.size();
         advanceToRenewal(tab);
 
@@ -234,7 +224,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     /** https://github.com/argoproj/argo-cd/issues/18131 */
     @Test
     void sessionEndsWithACauseWhenTheProviderEndsIt() throws Exception {
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
         provider.validRefreshTokens.clear();
         advanceToRenewal(tab);
 
@@ -246,7 +236,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     void removedRuleEndsTheSessionAlthoughPagesAreCached() throws Exception {
         runOk("user create temp --superuser --login groups=temps");
         provider.groups = List.of("temps");
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
         assertThat(tab.topics()).contains("salaries");
 
         runOk("user alter temp --remove-login groups=temps");
@@ -259,14 +249,13 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     @Test
     void outageOfTheProviderSparesSecretsAndValidTokens() throws Exception {
         provider.down = true;
-        assertThat(new Tab().start().path("error").asText()).contains("cannot reach", "503");
-        assertThat(new Tab()
-                        .post("login", Map.of("user", "clerk", "secret", secret))
+        assertThat(newTab().start().path("error").asText()).contains("cannot reach", "503");
+        assertThat(newTab().post("login", Map.of("user", "clerk", "secret", secret))
                         .has("key"))
                 .isTrue();
 
         provider.down = false;
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
         provider.down = true;
         advanceToRenewal(tab);
         assertThat(tab.topics()).contains("orders");
@@ -278,7 +267,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     /** https://github.com/tchiotludo/akhq/issues/1485 and https://github.com/kafbat/kafka-ui/issues/1470 */
     @Test
     void logoutEndsTheSessionAndRevokesItsRefreshToken() throws Exception {
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
         String cookie = tab.cookie;
 
         tab.post("logout", Map.of());
@@ -294,7 +283,7 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     @Test
     void personChoosesAmongTheMatchingUsersAndOnlyASuperuserSeesUsers() throws Exception {
         provider.groups = List.of("mq-admins", "readers");
-        Tab tab = loggedIn();
+        ConsoleTab tab = loggedIn();
         assertThat(tab.get("topics").path("choices")).hasToString("[\"ops\",\"viewer\"]");
         assertThat(tab.topics()).contains("salaries");
         assertThat(tab.get("users").toString())
@@ -312,9 +301,9 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     void personHasOnlyTheUsersPermissionsWhileAccessControlIsOff() throws Exception {
         runOk("cluster access off --yes");
         try {
-            await().until(() -> new Tab().get("overview").path("wants").asText().equals("token"));
+            await().until(() -> newTab().get("overview").path("wants").asText().equals("token"));
             provider.groups = List.of("readers");
-            Tab tab = loggedIn();
+            ConsoleTab tab = loggedIn();
 
             assertThat(tab.topics()).containsExactly("orders");
             assertThat(tab.post("run", Map.of("words", List.of("topic", "create", "mine")))
@@ -364,84 +353,20 @@ class ConsoleCompanyLoginTest extends ClusterPerClass {
     }
 
     /** Tokens are valid for an hour. The request in between keeps the session from becoming idle. */
-    private void advanceToRenewal(Tab tab) {
+    private void advanceToRenewal(ConsoleTab tab) {
         now = now.plus(Duration.ofMinutes(25));
         tab.get("topics");
         now = now.plus(Duration.ofMinutes(25));
     }
 
-    private Tab loggedIn() throws Exception {
-        Tab tab = new Tab();
+    private ConsoleTab loggedIn() throws Exception {
+        ConsoleTab tab = newTab();
         JsonNode response = tab.logIn();
         assertThat(response.has("key")).as("%s", response).isTrue();
         return tab;
     }
 
-    /** Opens the provider's login page, and returns the query with which it redirects. */
-    private Map<String, String> approve(JsonNode started) throws Exception {
-        var request = HttpRequest.newBuilder(URI.create(started.path("url").asText()));
-        return queryOf(http.send(request.build(), BodyHandlers.discarding())
-                .headers()
-                .firstValue("location")
-                .orElseThrow());
-    }
-
-    private static Map<String, String> queryOf(String url) {
-        Map<String, String> query = new HashMap<>();
-        for (String pair : URI.create(url).getRawQuery().split("&", -1)) {
-            String[] parts = pair.split("=", 2);
-            query.put(parts[0], URLDecoder.decode(parts[1], UTF_8));
-        }
-        return query;
-    }
-
-    /** Sends requests as the console's scripts do, through a proxy that reports another host. */
-    private final class Tab {
-        volatile String cookie = "";
-        volatile String key = "login";
-
-        JsonNode start() throws IOException {
-            return post("start-company-login", Map.of());
-        }
-
-        JsonNode finish(JsonNode started, Map<String, String> query) throws IOException {
-            return post("finish-company-login", Map.of("pending", started.path("pending"), "query", query));
-        }
-
-        JsonNode logIn() throws Exception {
-            JsonNode started = start();
-            return finish(started, approve(started));
-        }
-
-        List<String> topics() {
-            return await().until(() -> get("topics").path("items").findValuesAsText("name"), names -> !names.isEmpty());
-        }
-
-        JsonNode get(String path) {
-            return send(path, HttpRequest.newBuilder());
-        }
-
-        JsonNode post(String path, Map<String, ?> body) throws IOException {
-            String json = JsonDocuments.MAPPER.writeValueAsString(body);
-            return send(path, HttpRequest.newBuilder().POST(BodyPublishers.ofString(json)));
-        }
-
-        private JsonNode send(String path, HttpRequest.Builder request) {
-            request.uri(URI.create("http://127.0.0.1:" + console.port() + "/other/api/" + path))
-                    .headers("X-Argosy-Console", key, "Cookie", cookie, "X-Forwarded-Host", "other.example");
-            HttpResponse<String> response =
-                    http.sendAsync(request.build(), BodyHandlers.ofString()).join();
-            responses.add(response.headers().map() + response.body());
-            response.headers().firstValue("set-cookie").ifPresent(set -> cookie = set.replaceFirst(";.*", ""));
-            try {
-                JsonNode json = JsonDocuments.MAPPER.readTree(response.body());
-                if (json.has("key")) {
-                    key = json.path("key").asText();
-                }
-                return json;
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
+    private ConsoleTab newTab() {
+        return new ConsoleTab(console.port(), responses::add);
     }
 }

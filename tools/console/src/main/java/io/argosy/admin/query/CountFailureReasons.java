@@ -114,7 +114,7 @@ public record CountFailureReasons(String group, long messagesPerQueueMax)
         Map<Cause, CauseCount> causes = new HashMap<>();
         Map<Origin, CauseCount> last = new HashMap<>();
         Consumer<CauseCount> counted = deadLetter -> causes.merge(deadLetter.cause, deadLetter, CauseCount::merge);
-        DeadLetterQueueReader.read(cluster, group, newest, deadLetter -> {
+        DeadLetterQueueReader.read(cluster, fanOut, group, newest, deadLetter -> {
             newest.readCount++;
             Cause cause = Cause.of(deadLetter.properties());
             String failure = deadLetter.properties().getOrDefault(DeadLetterProperties.FAILURE, "");

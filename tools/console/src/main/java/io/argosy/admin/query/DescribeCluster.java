@@ -7,6 +7,7 @@ import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.JsonDocuments;
@@ -92,7 +93,8 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
     public Result run(ClusterConnectionConfig config, BrokerGroupFanOut fanOut) {
         ClusterDescription cluster;
         try (RetryingClusterClient client = config.client()) {
-            cluster = client.describe();
+            ClusterDescription described = client.describe();
+            cluster = new ClusterDescription(KnownOutages.mark(config, described.groups()), described.refused());
         }
         List<ObservedReplica> observed = replicasWithoutStatus(cluster.groups());
         List<HealthIssue> waiting = List.of();

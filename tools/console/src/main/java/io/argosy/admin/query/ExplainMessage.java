@@ -117,7 +117,7 @@ public record ExplainMessage(String id, String topic, String group)
                                         List.of(part),
                                         history -> places(history).map(MessagePlace::getTopic))))
                 .findFirst()
-                .orElseThrow(() -> MessageFinder.notFound(id.strip(), !partial));
+                .orElseThrow(() -> MessageFinder.notFound(id.strip(), !partial, fanOut));
     }
 
     /**

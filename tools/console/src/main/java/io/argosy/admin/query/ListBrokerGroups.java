@@ -44,6 +44,7 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
         } catch (CommandFailure e) {
             fanOut.printNote("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
             fanOut.markResultPartial();
+            admin.config().listener().onBrokerGroupMissing(group.name());
             return Optional.empty();
         }
     }

@@ -77,10 +77,17 @@ public final class MessageFinder {
         return id.equals(upper) || !ID_PATTERN.matcher(id).matches() ? List.of(id) : List.of(id, upper);
     }
 
-    /** @param complete whether the whole log was searched */
-    public static CommandFailure notFound(String id, boolean complete) {
+    /**
+     * Returns the failure of a search that has found no message with the ID.
+     *
+     * @param complete whether the whole log of each responding broker group was searched
+     */
+    public static CommandFailure notFound(String id, boolean complete, BrokerGroupFanOut fanOut) {
         String reason;
-        if (complete) {
+        if (complete && !fanOut.missingGroups().isEmpty()) {
+            reason = "no message with the ID " + id + " was found, but it may be in broker group "
+                    + String.join(", ", fanOut.missingGroups()) + ", which is unavailable";
+        } else if (complete) {
             reason = "no message has the ID " + id
                     + ". The message may have been deleted or compacted, or you may lack the describe permission on its topic";
         } else {

@@ -73,7 +73,7 @@ export async function page(path, query, title, cli, inside, missing, form) {
   const response = await get(path, query);
   updateNavigation(response);
   if (!response.at && !response.problem) return routes.waits();
-  if (response.missing && missing) return missing(response);
+  if (response.missing && missing) return response.lacks ? h('div.page', {}, warnings(response), pageHeader({ title, sentence: L('It was not found in the broker groups that respond.', '在有应答的 Broker 组中没有找到。'), more: quoted(response.failed), cli })) : missing(response);
   if (response.refused) return h('div.page', {}, pageHeader({ title, sentence: L('The request was rejected.', '请求被拒绝。'), more: quoted(response.failed), cli }), form?.(response));
   if (!response.at || response.failed) {
     return autoRefresh(h('div.page', {}, response.at > 0 && (response.down ? banner(noBroker(response), L('This page retries every 5 s.', '本页面每 5 秒重试一次。')) : noLeader(response)),
