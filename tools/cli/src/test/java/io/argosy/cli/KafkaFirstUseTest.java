@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CliExitCodes;
-import io.argosy.broker.Broker;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.client.QueueRef;
 import io.argosy.raft.LogEntry;
 import io.argosy.server.remoting.ProducerQueueList;
+import io.argosy.wire.route.PartitionMap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -18,6 +22,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -190,18 +196,61 @@ final class KafkaFirstUseTest extends GrowingCluster {
         runOk("g1", "topic create split --queues 1 --pin --broker-group g2");
         runOk("g1", "produce split -m new");
         // Only a restore or an outage leaves such a copy, so the test bypasses the checks.
-        Broker first = requireNonNull(brokers.get("g1"));
         int id = Integer.parseInt(deletedResourceIds("topic", "split", "g1").get(0));
-        ByteBuffer undelete = RestoreOrPurgeDeleted.ofTopic(1, id, UndoWindow.Action.BACK, 0, 0, "split")
-                .encode();
-        first.node().propose(undelete, LogEntry.crcOf(undelete), result -> {});
+        propose("g1", RestoreOrPurgeDeleted.ofTopic(1, id, UndoWindow.Action.BACK, 0, 0, "split"));
 
-        String remedy = "topic alter --unpin --force split";
-        await().untilAsserted(() -> assertThat(run("cluster status").out())
-                .contains("argosy " + remedy)
-                .doesNotContain("topic delete"));
-        runOk("g1", remedy);
+        followRemedy("topic alter --unpin --force split");
         assertThat(readFromStart("split", 2)).containsExactlyInAnyOrder("0 old", "1 new");
+    }
+
+    @Test
+    @Order(5)
+    void diagnosisOfAPartWithoutAnOwnerKeepsItsMessages() throws Exception {
+        runOk("g1", "topic create orphan --queues 1 --broker-group g2");
+        runOk("g1", "produce orphan -m kept");
+        // A broker group that has missed a deletion has such a part.
+        var map = PartitionMap.of(new UUID(1, 1), List.of("g1", "g2"));
+        var settings = TopicSettings.NONE.withPartitionMap(map);
+        propose("g2", new ConfigureTopic(1, "orphan", settings.withPinned(Optional.of(true))));
+
+        followRemedy("topic alter --unpin --force --broker-group g2 orphan");
+        assertThat(readFromStart("orphan", 1)).containsExactly("0 kept");
+    }
+
+    @Test
+    @Order(6)
+    void mappedRetryTopicKeepsItsRouteAndFollowsItsConsumerGroup() throws Exception {
+        String retries = "%RETRY%shipping";
+        runOk("g1", "group create shipping");
+        for (String brokerGroup : brokers.keySet()) {
+            propose(brokerGroup, new CreateTopic(1, retries, 1, Duration.ofDays(1)));
+        }
+        await().untilAsserted(() -> assertThat(sumQueueField(retries, "")).hasSize(2));
+        try (var consumer = newConsumer("inspector", "enable.auto.commit", "false")) {
+            consumer.assign(partitionsOf(retries, 2));
+            await().pollInSameThread()
+                    .until(() -> consumer.poll(Duration.ofMillis(50)).isEmpty() && isPinned(retries));
+        }
+        try (var client = client("g1")) {
+            assertThat(client.partitionMap(retries)).isEmpty();
+        }
+
+        await().untilAsserted(() -> runOk("g1", "group delete shipping --yes"));
+        assertFails(CliExitCodes.REJECTED, "topic describe " + retries, "no topic");
+        runOk("g1", "group undelete shipping");
+        assertThat(describe(retries).partitions()).hasSize(2);
+    }
+
+    private void followRemedy(String command) {
+        await().untilAsserted(() -> assertThat(run("cluster status").out())
+                .contains("argosy " + command)
+                .doesNotContain("topic delete"));
+        runOk("g1", command);
+    }
+
+    private void propose(String brokerGroup, Command command) {
+        ByteBuffer entry = command.encode();
+        requireNonNull(brokers.get(brokerGroup)).node().propose(entry, LogEntry.crcOf(entry), result -> {});
     }
 
     private void moveToDeadLetters(String brokerGroup) {

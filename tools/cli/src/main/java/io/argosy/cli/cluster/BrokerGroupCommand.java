@@ -302,7 +302,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                         () -> "the topics of broker group " + name
                                 + " can then be created elsewhere, where their offsets start again at 0."
                                 + " A topic that also has other broker groups keeps the lost partitions, and its consumer groups wait"
-                                + " until you delete it or start a new broker group of this name"
+                                + " until you start a new broker group of this name"
                                 + splitWarning(admin));
                 admin.request(
                         other,

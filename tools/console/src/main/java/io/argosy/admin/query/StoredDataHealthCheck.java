@@ -214,7 +214,7 @@ final class StoredDataHealthCheck {
                         topic,
                         "Broker group " + host + " has partitions of topic " + topic + ", but their owner "
                                 + absent.get(0) + " does not have that topic.",
-                        "An owner that replaces a lost broker group adopts them within seconds. Otherwise, stop the topic's Kafka"
+                        "A replaced or restored owner adopts them within seconds. Otherwise, stop the topic's Kafka"
                                 + " clients, and unpin these partitions, which keeps their messages: "
                                 + unpinCommand("--broker-group " + host + " ", topic),
                         JsonDocuments.newObject().put("brokerGroup", host).put("owner", absent.get(0))));
