@@ -136,6 +136,12 @@ public interface RaftNode extends AutoCloseable {
          * @param to the target, or empty to select the best voter
          */
         CompletableFuture<RaftAdminResult> transferLeadership(Optional<ReplicaId> to);
+
+        /**
+         * Makes the leader step down and campaign in a term above this one. Does nothing on another replica, or if the
+         * term has been reached. {@link RaftNode#status} shows the result.
+         */
+        void skipToTerm(long term);
     }
 
     /** Reads log entries from the in-memory cache of the newest entries, or from the disk if they are not cached. */

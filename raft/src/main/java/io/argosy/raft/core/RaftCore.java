@@ -690,6 +690,20 @@ public final class RaftCore {
     }
 
     /**
+     * Makes a leader step down as if it had seen this higher term, and campaign at once, as the target of a transfer does.
+     */
+    public void skipToTerm(long higherTerm, long nowNanos) {
+        updateCurrentTime(nowNanos);
+        if (role != RaftRole.LEADER || higherTerm <= term) {
+            return;
+        }
+        becomeFollower(higherTerm, Optional.empty());
+        if (mayCampaign() && electionBounds.hasNoLostEntries(commitIndex)) {
+            startElection(/* transfer= */ true);
+        }
+    }
+
+    /**
      * Starts a leadership transfer (Raft dissertation, 3.10; R13). Proposals are rejected until the target is the
      * leader, or until the transfer times out.
      *

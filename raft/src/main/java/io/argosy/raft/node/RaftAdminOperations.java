@@ -151,6 +151,11 @@ final class RaftAdminOperations implements AdminOperations {
         return submit(response -> new RaftLoopEvent.Transfer(to, response));
     }
 
+    @Override
+    public void skipToTerm(long term) {
+        inbox.accept(new RaftLoopEvent.SkipToTerm(term));
+    }
+
     private CompletableFuture<RaftAdminResult> changeMembership(MembershipChange change) {
         return submit(response -> new RaftLoopEvent.Change(change, response));
     }

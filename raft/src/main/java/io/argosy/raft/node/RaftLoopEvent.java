@@ -80,5 +80,7 @@ sealed interface RaftLoopEvent
 
     record Transfer(Optional<ReplicaId> to, CompletableFuture<RaftAdminResult> response) implements RareEvent {}
 
+    record SkipToTerm(long term) implements RareEvent {}
+
     record Close() implements RareEvent {}
 }

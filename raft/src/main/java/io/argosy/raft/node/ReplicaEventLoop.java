@@ -906,6 +906,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             pendingAdminRequests.track(core.validateMembershipChange(asked.change(), now), asked.response(), now);
         } else if (input instanceof RaftLoopEvent.Transfer asked) {
             pendingAdminRequests.track(core.transferLeadership(asked.to(), now), asked.response(), now);
+        } else if (input instanceof RaftLoopEvent.SkipToTerm asked) {
+            core.skipToTerm(asked.term(), now);
         } else if (input instanceof RaftLoopEvent.Close) {
             core.resign();
             stopping = true;

@@ -83,6 +83,23 @@ class OperationsTest {
     }
 
     @Test
+    void leaderSkipsTermsAndKeepsItsEntries() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
+            replicas.commit("before");
+            replicas.node(replicas.follower()).operations().skipToTerm(1_000_000);
+
+            await().until(() -> {
+                replicas.leaderNode().operations().skipToTerm(1_000);
+                return replicas.servers().stream()
+                        .allMatch(server -> server.status().term() > 1_000);
+            });
+
+            assertThat(replicas.commit("after").term()).isBetween(1_001L, 2_000L);
+            replicas.awaitCommands(List.of("before", "after")::equals);
+        }
+    }
+
+    @Test
     void forbiddenOperationsAreRejectedWithTheirReasons() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("open the term");
