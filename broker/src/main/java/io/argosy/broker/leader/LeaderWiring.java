@@ -475,6 +475,7 @@ public final class LeaderWiring {
         consumerGroupExpiry.check();
         kafkaTransactions.poll(dependencies.nanoClock.getAsLong());
         brokerGroups.ifPresent(BrokerGroupCluster::poll);
+        brokerGroups.ifPresent(cluster -> cluster.predecessors().skipTheirTerms(dependencies.node));
         purger.purgeExpired();
         orphanedMessageCanceler.continueScan();
         gate.recheckBlockedTopics();

@@ -5,7 +5,6 @@ import static io.argosy.broker.state.directory.BrokerGroupDirectory.FIRST_EPOCH;
 import static io.argosy.broker.state.directory.BrokerGroupDirectory.NO_EPOCH;
 
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
@@ -20,7 +19,6 @@ import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.route.HistoryTerms;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
@@ -67,6 +65,7 @@ public final class BrokerGroupCluster {
     private final Dependencies dependencies;
     private final ReplicatedState state;
     private final PeerSurveyor surveyor;
+    private final TopicReporter topicReporter;
     private final PartHost partHost;
     private final PartReconciler reconciler;
     private final PartitionMapOwner maps;
@@ -81,6 +80,7 @@ public final class BrokerGroupCluster {
         this.dependencies = dependencies;
         this.state = dependencies.state;
         this.surveyor = new PeerSurveyor(this, dependencies.network, dependencies.timers);
+        this.topicReporter = new TopicReporter(state.topics());
         this.partHost = new PartHost(dependencies);
         this.reconciler = new PartReconciler(this, dependencies, partHost);
         this.maps = new PartitionMapOwner(this, dependencies, reconciler);
@@ -109,6 +109,10 @@ public final class BrokerGroupCluster {
     TopicLocation locate(String topic, ClusterView view) {
         String own = dependencies.ownGroup.get().name();
         return new TopicLocator(own, ownUuid(), state.topics(), state.features().current(), view).locate(topic);
+    }
+
+    public Predecessors predecessors() {
+        return new Predecessors(this, dependencies);
     }
 
     public BrokerGroupNetwork network() {
@@ -436,14 +440,7 @@ public final class BrokerGroupCluster {
                                     dependencies.ownGroup.get(),
                                     confirmation,
                                     directory,
-                                    confirmation.term() == survey.knownTerm()
-                                                    && confirmation.topicsVersion() == survey.knownTopicsVersion()
-                                            ? Optional.empty()
-                                            : Optional.of(state.topics().all().stream()
-                                                    .collect(Collectors.toMap(
-                                                            TopicView::name,
-                                                            HostedTopic::of,
-                                                            (older, newer) -> newer))),
+                                    topicReporter.report(survey, confirmation),
                                     !state.features().isNewCluster(),
                                     state.features().clusterId(),
                                     leaderCandidates,

@@ -36,11 +36,19 @@ public interface BrokerGroupNetwork {
 
     CompletableFuture<BranchOutcome> executeBranchStep(String address, UUID target, BranchCommand step);
 
-    /** The caller has the topics of {@code knownTerm} and {@code knownTopicsVersion}. */
-    record Survey(UUID target, BrokerGroupDirectory directory, long knownTerm, long knownTopicsVersion) {}
+    /**
+     * The caller has the topics of {@code knownTerm} and {@code knownTopicsVersion}.
+     *
+     * @param acceptsChanges false for an older caller, which needs all topics if any has changed
+     */
+    record Survey(
+            UUID target,
+            BrokerGroupDirectory directory,
+            long knownTerm,
+            long knownTopicsVersion,
+            boolean acceptsChanges) {}
 
     /**
-     * @param topics by name; empty if the caller has them
      * @param upgraded whether the cluster has run a feature level below 22
      * @param earlierBranches the open branches that began before the latest claim of the directory was stored
      */
@@ -48,7 +56,7 @@ public interface BrokerGroupNetwork {
             BrokerGroup group,
             Confirmation confirmation,
             BrokerGroupDirectory directory,
-            Optional<Map<String, HostedTopic>> topics,
+            ReportedTopics topics,
             boolean upgraded,
             UUID clusterId,
             Set<String> leaderCandidates,
@@ -56,10 +64,7 @@ public interface BrokerGroupNetwork {
             List<BranchCommand> earlierBranches) {
 
         public Report(
-                BrokerGroup group,
-                Confirmation confirmation,
-                BrokerGroupDirectory directory,
-                Optional<Map<String, HostedTopic>> topics) {
+                BrokerGroup group, Confirmation confirmation, BrokerGroupDirectory directory, ReportedTopics topics) {
             this(
                     group,
                     confirmation,

@@ -36,7 +36,7 @@ public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
                     "broker group " + listing.name()
                             + " does not respond on its admin ports, or is below feature level "
                             + Feature.KAFKA_BROKER_GROUPS.level()
-                            + ". If it is permanently lost, run: argosy broker-group forget " + listing.name());
+                            + "; check it with 'argosy cluster status', and try again when it is back");
         }
     }
 

@@ -36,9 +36,13 @@ public final class PartError extends RuntimeException {
         return new PartError(Kind.NAME_TAKEN, "topic " + topic + " already exists in broker group " + group);
     }
 
+    static PartError overtaken() {
+        return new PartError(Kind.OVERTAKEN, "another change of the topic is in progress; try again");
+    }
+
     static void retryIf(boolean overtaken) {
         if (overtaken) {
-            throw new PartError(Kind.OVERTAKEN, "another change of the topic is in progress; try again");
+            throw overtaken();
         }
     }
 

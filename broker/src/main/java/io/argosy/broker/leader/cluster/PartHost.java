@@ -11,6 +11,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ChangePart;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -39,9 +40,15 @@ public final class PartHost {
      * @param rejection why ADMIT failed; otherwise empty
      * @param topicId 0 if there is no such part
      * @param map has no visible partitions if the part is soft-deleted
+     * @param settings those that all parts share; only for INSPECT, and not from an older broker
      */
     public record Response(
-            String rejection, int fence, int topicId, Optional<PartitionMap> map, List<Subscriber> subscribers) {}
+            String rejection,
+            int fence,
+            int topicId,
+            Optional<PartitionMap> map,
+            List<Subscriber> subscribers,
+            Optional<TopicSettings> settings) {}
 
     private final BrokerGroupCluster.Dependencies broker;
     private final TopicTable topics;
@@ -70,7 +77,7 @@ public final class PartHost {
                 if (failure != null) {
                     throw BrokerError.retryLater(PartError.of(failure).text());
                 }
-                return new Response("", 0, 0, Optional.empty(), List.of());
+                return new Response("", 0, 0, Optional.empty(), List.of(), Optional.empty());
             });
         }
         int fence = topics.parts().fenceOf(request.command.map().topicUuid());
@@ -82,16 +89,14 @@ public final class PartHost {
                 topicId,
                 part.flatMap(
                         found -> found.partitionMap().map(map -> found.isDeleted() ? map.withVisibleCount(0) : map)),
-                broker.state().consumerGroups().subscribers(topicId)));
+                part.isEmpty() ? List.of() : broker.state().consumerGroups().subscribers(topicId),
+                request.mode == Mode.INSPECT ? part.map(TopicView::clusterWideSettings) : Optional.empty()));
     }
 
     private Optional<String> admit(Request request, Optional<TopicView> part) {
         ChangePart command = request.command;
         int added = command.queueCount() - part.map(TopicView::queueCount).orElse(0);
-        long used = topics.topicsMatching(any -> true).stream()
-                .mapToLong(TopicView::queueCount)
-                .sum();
-        if (used + added > TopicTable.BROKER_GROUP_QUEUES_MAX) {
+        if (!topics.hasRoomForQueues(added)) {
             return Optional.of(TopicLimits.TOO_MANY_QUEUES);
         }
         if (part.isEmpty()

@@ -11,15 +11,22 @@ import io.argosy.broker.state.command.ChangePart.Action;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
 import io.argosy.wire.route.PartitionMap;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,11 +38,20 @@ import org.slf4j.LoggerFactory;
 final class PartReconciler {
     private static final Logger log = LoggerFactory.getLogger(PartReconciler.class);
 
+    /** @param run takes the topic's steps */
+    private record Task(UUID topicUuid, String name, Supplier<CompletableFuture<?>> run) {}
+
     private final BrokerGroupCluster cluster;
     private final BrokerGroupCluster.Dependencies broker;
     private final PartHost host;
     private final TopicTable topics;
-    private final Map<Integer, String> loggedFailures = new ConcurrentHashMap<>();
+    private final PartSurveys surveys;
+    private final OwnerSuccession succession;
+
+    /** The number of runs by topic ID. A pass leaves these topics alone, because two runs overtake each other. */
+    private final Map<Integer, Integer> runCounts = new ConcurrentHashMap<>();
+
+    private final Map<UUID, String> loggedFailures = new ConcurrentHashMap<>();
     private CompletableFuture<?> pass = completedFuture(null);
 
     PartReconciler(BrokerGroupCluster cluster, BrokerGroupCluster.Dependencies broker, PartHost host) {
@@ -43,6 +59,8 @@ final class PartReconciler {
         this.broker = broker;
         this.host = host;
         this.topics = broker.state().topics();
+        this.surveys = new PartSurveys(cluster, broker, host);
+        this.succession = new OwnerSuccession(topics, surveys, new Predecessors(cluster, broker));
     }
 
     /** Starts a pass over the topics that differ from the latest survey. Call it from one thread. */
@@ -52,43 +70,75 @@ final class PartReconciler {
                 || !broker.state().features().isOn(Feature.PARTITION_MAPS)) {
             return;
         }
-        String own = broker.ownGroup().get().name();
-        var fences = topics.parts().copyOfFences();
-        ClusterView view = cluster.view();
-        for (TopicView topic : topics.allIncludingDeleted()) {
-            if (topic.pinned()
-                    && needsStep(
-                            topic, new PartRound(broker, host, fences, view, own, topic.name(), TopicSettings.NONE))) {
-                pass = pass.thenCompose(done -> reconcile(topic.topicId())).handle((done, failure) -> {
-                    if (failure == null
-                            || (failure.getCause() instanceof PartError error && error.kind() == Kind.OVERTAKEN)) {
-                        loggedFailures.remove(topic.topicId());
-                    } else if (!failure.toString().equals(loggedFailures.put(topic.topicId(), failure.toString()))) {
-                        log.warn("a partition map waits for its parts topic={}", topic.name(), failure.getCause());
-                    }
-                    return null;
-                });
-            }
+        List<Task> tasks = pendingTasks();
+        loggedFailures.keySet().retainAll(tasks.stream().map(Task::topicUuid).collect(Collectors.toSet()));
+        for (List<Task> batch : batchesOf(tasks)) {
+            pass = pass.thenCompose(done ->
+                    CompletableFuture.allOf(batch.stream().map(this::run).toArray(CompletableFuture[]::new)));
         }
     }
 
-    CompletableFuture<PartRound> survey(String name, TopicSettings settings) {
+    private List<Task> pendingTasks() {
         String own = broker.ownGroup().get().name();
         var fences = topics.parts().copyOfFences();
-        var survey = cluster.isAlone() ? cluster.survey() : cluster.announce();
-        return survey.thenApplyAsync(
-                view -> new PartRound(broker, host, fences, view, own, name, settings), broker.workers());
+        ClusterView view = cluster.view();
+        List<Task> tasks = new ArrayList<>();
+        for (TopicView topic : topics.allIncludingDeleted()) {
+            var round = new PartRound(broker, host, fences, view, own, topic.name(), TopicSettings.NONE);
+            if (topic.pinned() && !runCounts.containsKey(topic.topicId()) && needsStep(topic, round)) {
+                tasks.add(new Task(mapOf(topic, round).topicUuid(), topic.name(), () -> reconcile(topic.topicId())));
+            }
+        }
+        succession
+                .ownerlessTopics(view, own)
+                .forEach((uuid, name) -> tasks.add(new Task(uuid, name, () -> succession.adopt(uuid, name))));
+        return tasks;
+    }
+
+    /** The topics of a batch share surveys and calls, so each must have a fence of its own. */
+    private static Collection<List<Task>> batchesOf(List<Task> tasks) {
+        int[] countsByFence = new int[PartTable.FENCES];
+        Map<Integer, List<Task>> batches = new TreeMap<>();
+        for (Task task : tasks) {
+            int batch = countsByFence[PartTable.slotOf(task.topicUuid)]++;
+            batches.computeIfAbsent(batch, absent -> new ArrayList<>()).add(task);
+        }
+        return batches.values();
+    }
+
+    /** The future never fails. The next pass tries again. */
+    private CompletableFuture<?> run(Task task) {
+        return task.run.get().handle((done, failure) -> {
+            if (failure == null || (failure.getCause() instanceof PartError error && error.kind() == Kind.OVERTAKEN)) {
+                loggedFailures.remove(task.topicUuid);
+            } else if (!failure.toString().equals(loggedFailures.put(task.topicUuid, failure.toString()))) {
+                log.warn("a partition map waits for its parts topic={}", task.name, failure.getCause());
+            }
+            return null;
+        });
+    }
+
+    /** Returns a future of the topic's round in a survey that begins after this call. */
+    CompletableFuture<PartRound> survey(String name, TopicSettings settings) {
+        return surveys.roundOf(name, settings);
     }
 
     /** Takes steps until none is left. */
     CompletableFuture<Void> reconcile(int topicId) {
+        runCounts.merge(topicId, 1, Integer::sum);
+        return takeSteps(topicId)
+                .whenComplete((done, failure) ->
+                        runCounts.computeIfPresent(topicId, (id, count) -> count == 1 ? null : count - 1));
+    }
+
+    private CompletableFuture<Void> takeSteps(int topicId) {
         // Only a survey that begins after a topic's creation proves that no other broker group has the name.
         TopicView topic = topics.topicIncludingDeleted(topicId).orElse(null);
         return topic == null
                 ? completedFuture(null)
                 : survey(topic.name(), topic.clusterWideSettings())
                         .thenCompose(round -> needsStep(topic, round)
-                                ? step(topic, round).thenCompose(done -> reconcile(topicId))
+                                ? step(topic, round).thenCompose(done -> takeSteps(topicId))
                                 : completedFuture(null));
     }
 
@@ -119,8 +169,13 @@ final class PartReconciler {
                 .map(copy -> round.mapOfQueues(copy.topicUuid(), topic));
     }
 
+    /** Returns the map of a topic that needs a step. */
+    private static PartitionMap mapOf(TopicView topic, PartRound round) {
+        return topic.partitionMap().or(() -> lostMap(topic, round)).orElseThrow();
+    }
+
     private CompletableFuture<?> step(TopicView topic, PartRound round) {
-        PartitionMap map = topic.partitionMap().or(() -> lostMap(topic, round)).orElseThrow();
+        PartitionMap map = mapOf(topic, round);
         if (topic.partitionMap().isEmpty()) {
             return round.commit(topic, STORE, map);
         }

@@ -48,6 +48,10 @@ record PartRound(
         String own,
         String name,
         TopicSettings settings) {
+    PartRound withSettings(TopicSettings ofNewPart) {
+        return new PartRound(broker, host, fences, view, own, name, ofNewPart);
+    }
+
     /** After a restore, the former broker group of the same name is listed for a moment too. */
     Optional<Peer> peer(String group) {
         return view.peers().stream()
@@ -132,7 +136,6 @@ record PartRound(
 
     /** Changes this broker group's part, unless it differs from {@code topic} by then. */
     CompletableFuture<Void> commit(TopicView topic, Action action, PartitionMap map) {
-
         requireUnchanged(topic);
         return commit(action, topic.topicId(), map, List.of()).thenAccept(outcome -> {});
     }

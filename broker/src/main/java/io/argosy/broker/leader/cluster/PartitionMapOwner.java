@@ -8,6 +8,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.PartError.Kind;
 import io.argosy.broker.leader.cluster.PartHost.Response;
 import io.argosy.broker.state.command.ChangePart.Action;
@@ -129,8 +130,10 @@ public final class PartitionMapOwner {
             UUID uuid = ClusterMetadataApi.topicUuid(cluster.ownUuid().orElseThrow(), topic.topicId());
             PartitionMap old = topic.partitionMap().orElseGet(() -> round.mapOfQueues(uuid, topic));
             requireOwner(topic, round, old, Operation.NONE);
-            // After a restore, any broker group can have a longer copy of the map.
-            round.requireWholeCluster();
+            if (cluster.predecessors().mayHaveLostChanges()) {
+                // Any broker group can have a longer copy of the map.
+                round.requireWholeCluster();
+            }
             retryIf(!round.maps().reduce(old, PartitionMap::mergedWith).equals(old));
             rejectIf(count != 0 && count < old.size(), "the topic's " + old.size() + " partitions cannot be reduced");
             PartitionMap map = plan(round, old, topic.type(), Math.max(count, old.size()), groups);
@@ -230,9 +233,12 @@ public final class PartitionMapOwner {
                 !cluster.isOnEverywhere(Feature.PARTITION_MAPS), "first upgrade all broker groups to feature level 22");
         rejectIf(count > PARTITIONS_MAX, "a partition map can have at most " + PARTITIONS_MAX + " partitions");
         Predicate<String> eligible = group -> round.isAvailable(group) && !round.isDraining(group);
-        groups.forEach(group -> rejectIf(
-                !old.permittedGroups().contains(group) && !eligible.test(group),
-                "broker group " + group + " does not exist or is being drained"));
+        for (String group : groups) {
+            if (!old.permittedGroups().contains(group)) {
+                round.peer(group).ifPresent(listed -> round.requireAvailable(List.of(group)));
+                rejectIf(!eligible.test(group), "broker group " + group + " does not exist or is being drained");
+            }
+        }
         PartitionMap map = old.grownTo(count, groups, eligible);
         PartTable.typeConflict(type, map).ifPresent(reason -> rejectIf(true, reason));
         rejectIf(
@@ -263,11 +269,22 @@ public final class PartitionMapOwner {
         retryIf(pending != Operation.NONE && pending != operation);
     }
 
-    /** A term has one leader, so the UUID is unique without a source of randomness. */
+    /**
+     * A term has one leader, so the UUID is unique without a source of randomness. Each broker group takes its share of the
+     * fences in turn, so that concurrent creations do not overtake each other.
+     */
     private UUID newUuid() {
-        String source = cluster.ownUuid() + " " + broker.leadership().view().term() + " "
-                + broker.clock().millis() + " " + uuidCount.incrementAndGet();
-        return UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8));
+        long count = uuidCount.incrementAndGet();
+        UUID own = cluster.ownUuid().orElseThrow();
+        String source = own + " " + broker.leadership().view().term() + " "
+                + broker.clock().millis() + " " + count;
+        UUID unique = UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8));
+        List<Peer> peers = cluster.view().peers();
+        long rank = peers.stream()
+                .filter(peer -> peer.listing().uuid().compareTo(own) < 0)
+                .count();
+        int share = Math.max(1, PartTable.FENCES / (peers.size() + 1));
+        return PartTable.withSlot(unique, rank * share + count % share);
     }
 
     private static PartError changed() {

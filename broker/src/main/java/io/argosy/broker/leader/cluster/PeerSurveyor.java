@@ -69,8 +69,10 @@ final class PeerSurveyor {
         links.values().stream().filter(link -> link.delays(request)).forEach(link -> {
             link.unresponsive = true;
             log.info(
-                    "Kafka clients cannot use new topics, because {} reason={}",
-                    link.toPeer().unavailable().text(),
+                    "Kafka clients cannot use new topics, because a broker group does not respond on its admin ports."
+                            + " Start it. Only if its data is permanently lost, run 'argosy broker-group forget'"
+                            + " group={} reason={}",
+                    link.toPeer().listing().name(),
                     link.lastFailure);
         });
         advance();
@@ -143,7 +145,8 @@ final class PeerSurveyor {
                     uuid,
                     cluster.stored(),
                     report.map(last -> last.confirmation().term()).orElse(0L),
-                    report.map(last -> last.confirmation().topicsVersion()).orElse(0L));
+                    report.map(last -> last.confirmation().topicsVersion()).orElse(0L),
+                    /* acceptsChanges= */ true);
             var unused = network.survey(address, survey)
                     .whenComplete((response, failure) -> timers.schedule(0, () -> {
                         if (failure == null) {
@@ -158,7 +161,7 @@ final class PeerSurveyor {
         private void accept(String address, Report response) {
             leaderAddress = address;
             report = Optional.of(response);
-            topics = response.topics().orElse(topics);
+            topics = response.topics().appliedTo(topics);
             known = known.merge(response.directory());
             confirmed = attempted;
             unresponsive = false;

@@ -105,10 +105,10 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         return new TopicLocator(ownGroupName, cluster.ownUuid(), topics, dependencies.features.current(), view);
     }
 
+    /** Every leader is asked after the request has arrived, so the order of their responses does not matter. */
     private CompletableFuture<Snapshot> takeSnapshot() {
-        return synchronizer
-                .synchronize()
-                .thenCompose(confirmation -> cluster.survey().thenApply(view -> new Snapshot(confirmation, view)));
+        CompletableFuture<ClusterView> view = cluster.survey();
+        return synchronizer.synchronize().thenCombine(view, Snapshot::new);
     }
 
     @Override

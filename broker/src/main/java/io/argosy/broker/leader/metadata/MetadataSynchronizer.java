@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -25,6 +26,9 @@ final class MetadataSynchronizer {
 
     /** Covers an election, because an error would start the client's back-off. */
     static final Duration WAIT_MAX = Duration.ofMillis(2500);
+
+    /** After this time without a leader, the broker group is down, and waiting would only delay the other broker groups' clients. */
+    static final Duration OUTAGE_AFTER = Duration.ofSeconds(10);
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
     private static final Duration APPLY_CHECK_INTERVAL = Duration.ofMillis(5);
@@ -43,6 +47,9 @@ final class MetadataSynchronizer {
 
     private long currentRound;
 
+    /** Empty while a leader is known, and before the first one. */
+    private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
+
     MetadataSynchronizer(
             LeadershipView leadership,
             Function<ReplicaId, MetadataLeader> leaders,
@@ -53,13 +60,31 @@ final class MetadataSynchronizer {
         this.topics = topics;
         this.timers = timers;
         // The running round is abandoned, because a frozen leader never responds.
-        leadership.onChange(() -> timers.schedule(0, this::startRound));
+        leadership.onChange(() -> timers.schedule(0, this::onLeadershipChanged));
+    }
+
+    private void onLeadershipChanged() {
+        if (leadership.view().leader().isPresent()) {
+            leaderlessSinceNanos = OptionalLong.empty();
+        } else if (leaderlessSinceNanos.isEmpty()) {
+            leaderlessSinceNanos = OptionalLong.of(timers.nanoTime());
+        }
+        startRound();
+    }
+
+    private boolean isDown() {
+        return leaderlessSinceNanos.isPresent()
+                && timers.nanoTime() - leaderlessSinceNanos.getAsLong() >= OUTAGE_AFTER.toNanos();
     }
 
     /** Returns a future that completes on the timer thread; with an empty value after {@link #WAIT_MAX}. Thread-safe. */
     CompletableFuture<Optional<Confirmation>> synchronize() {
         CompletableFuture<Optional<Confirmation>> request = new CompletableFuture<>();
         timers.schedule(0, () -> {
+            if (isDown()) {
+                request.complete(Optional.empty());
+                return;
+            }
             waiting.put(request, timers.schedule(WAIT_MAX.toNanos(), () -> end(request, Optional.empty())));
             if (inRound.isEmpty()) {
                 startRound();

@@ -35,6 +35,8 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     private final PeerChannels channels;
+    private final PartCallCombiner partCalls =
+            new PartCallCombiner((address, request) -> call(address, AdminGrpc.getChangePartMethod(), request));
 
     public BrokerGroupRpcClient(PeerProver prover) {
         channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
@@ -52,7 +54,9 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
 
     @Override
     public CompletableFuture<PartHost.Response> changePart(String address, PartHost.Request request) {
-        return send(address, AdminGrpc.getChangePartMethod(), PartRpc.encode(request), response -> response.getStatus())
+        return partCalls
+                .send(address, PartRpc.encode(request))
+                .thenApply(response -> requireOk(response, response.getStatus()))
                 .thenApply(PartRpc::decode);
     }
 
@@ -89,18 +93,22 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
                 .thenApply(BrokerGroupRpcCodec::decode);
     }
 
-    /** A malformed address fails the future too. */
     private <Q, A> CompletableFuture<A> send(
             String address, MethodDescriptor<Q, A> method, Q request, Function<A, AdminStatus> statusOf) {
+        return call(address, method, request).thenApply(response -> requireOk(response, statusOf.apply(response)));
+    }
+
+    /** A malformed address fails the future too. */
+    private <Q, A> CompletableFuture<A> call(String address, MethodDescriptor<Q, A> method, Q request) {
         return CompletableFuture.completedFuture(address)
-                .thenCompose(text -> channels.call(HostPort.parse(text).unresolved(), method, request, TIMEOUT))
-                .thenApply(response -> {
-                    AdminStatus status = statusOf.apply(response);
-                    if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
-                        throw new BrokerError(ErrorCode.HA_NOT_AVAILABLE, status.getMessage());
-                    }
-                    return response;
-                });
+                .thenCompose(text -> channels.call(HostPort.parse(text).unresolved(), method, request, TIMEOUT));
+    }
+
+    private static <A> A requireOk(A response, AdminStatus status) {
+        if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
+            throw new BrokerError(ErrorCode.HA_NOT_AVAILABLE, status.getMessage());
+        }
+        return response;
     }
 
     @Override

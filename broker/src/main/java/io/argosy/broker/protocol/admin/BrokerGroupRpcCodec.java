@@ -13,6 +13,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
 import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
+import io.argosy.broker.leader.cluster.ReportedTopics;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -54,6 +55,7 @@ final class BrokerGroupRpcCodec {
                 .setDirectory(ByteString.copyFrom(new MergeDirectory(0, survey.target(), survey.directory()).encode()))
                 .setKnownTerm(survey.knownTerm())
                 .setKnownTopicsVersion(survey.knownTopicsVersion())
+                .setAcceptsChangedTopics(survey.acceptsChanges())
                 .build();
     }
 
@@ -74,7 +76,7 @@ final class BrokerGroupRpcCodec {
                 .setTerm(confirmation.term())
                 .setLeaderId(confirmation.leader().value())
                 .setTopicsVersion(confirmation.topicsVersion())
-                .setSameTopics(report.topics().isEmpty())
+                .setSameTopics(report.topics().isUnchanged())
                 .setLeaving(group.draining());
         group.autoCreatedTopicQueueCount()
                 .ifPresent(
@@ -92,7 +94,9 @@ final class BrokerGroupRpcCodec {
                     .setAdminPort(admin.port());
         }
         report.earlierBranches().forEach(branch -> response.addEarlierBranches(ByteString.copyFrom(branch.encode())));
-        report.topics().orElse(Map.of()).forEach((name, topic) -> {
+        response.setOnlyChangedTopics(!report.topics().isComplete())
+                .addAllDeletedTopics(report.topics().deleted());
+        report.topics().topics().forEach((name, topic) -> {
             var encoded = response.addTopicsBuilder()
                     .setName(name)
                     .setTopicId(topic.topicId())
@@ -177,7 +181,11 @@ final class BrokerGroupRpcCodec {
     static Survey decode(SurveyBrokerGroupRequest request) {
         MergeDirectory command = MergeDirectory.decode(request.getDirectory().asReadOnlyByteBuffer());
         return new Survey(
-                command.owner(), command.directory(), request.getKnownTerm(), request.getKnownTopicsVersion());
+                command.owner(),
+                command.directory(),
+                request.getKnownTerm(),
+                request.getKnownTopicsVersion(),
+                request.getAcceptsChangedTopics());
     }
 
     static Report decode(SurveyBrokerGroupResponse response) {
@@ -227,7 +235,10 @@ final class BrokerGroupRpcCodec {
                         routes.getTopicsVersion(),
                         response.getOfflineReplicaIdsList()),
                 command.directory(),
-                routes.getSameTopics() ? Optional.empty() : Optional.of(topics),
+                new ReportedTopics(
+                        !routes.getSameTopics() && !response.getOnlyChangedTopics(),
+                        topics,
+                        Set.copyOf(response.getDeletedTopicsList())),
                 !response.getNewCluster(),
                 response.getClusterUuid().isEmpty()
                         ? FeatureLevel.LEGACY_CLUSTER_ID

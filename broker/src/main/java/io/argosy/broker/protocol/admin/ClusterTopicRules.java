@@ -5,6 +5,11 @@ import static io.argosy.wire.route.TopicPlacementPolicy.isCompacted;
 import static io.argosy.wire.route.TopicPlacementPolicy.singleHostReason;
 
 import com.google.protobuf.Message;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -19,12 +24,14 @@ import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.OrderedTopics;
+import io.argosy.wire.route.PartitionMap;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
@@ -120,6 +127,37 @@ record ClusterTopicRules(AdminDependencies broker, Map<Object, TopicInfo> plans,
             next.run();
             return;
         }
+        TopicView pinned = broker.topics()
+                .topic(request.getName())
+                .filter(TopicView::pinned)
+                .orElse(null);
+        BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
+        if (pinned == null || cluster == null || !cluster.isOnEverywhere(Feature.PARTITION_MAPS)) {
+            deleteAllCopies(request);
+            return;
+        }
+        // Concurrent deletions share this survey. Nobody can be adding a copy of a pinned topic.
+        call.after(cluster.survey(), view -> {
+            if (view.peers().stream().allMatch(peer -> lacksOtherCopy(peer, pinned, request.getRequireAllGroups()))) {
+                next.run();
+            } else {
+                deleteAllCopies(request);
+            }
+        });
+    }
+
+    /** A part does not count, because the owner deletes it. */
+    private static boolean lacksOtherCopy(Peer peer, TopicView pinned, boolean mustRespond) {
+        if (peer.report().isEmpty() || (mustRespond && !peer.responsive())) {
+            return false;
+        }
+        HostedTopic copy = peer.topics().get(pinned.name());
+        Optional<UUID> uuid = pinned.partitionMap().map(PartitionMap::topicUuid);
+        return copy == null
+                || (uuid.isPresent() && uuid.equals(copy.partitionMap().map(PartitionMap::topicUuid)));
+    }
+
+    private void deleteAllCopies(DeleteTopicRequest request) {
         var deletion = DeleteTopicRequest.newBuilder().setName(request.getName());
         var topic = TopicInfo.newBuilder().setName(request.getName()).build();
         survey(topic, local(request.getName()).isEmpty(), survey -> {

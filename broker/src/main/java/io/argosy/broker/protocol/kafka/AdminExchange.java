@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.Message;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
-import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.proto.v1.AdminCode;
@@ -20,9 +19,10 @@ import io.argosy.proto.v1.PlannedChange;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,21 +32,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One admin request, whose resources succeed or fail independently. Every step runs on a worker thread. The request's own
- * timeout is ignored: the response always follows the change, so that the client can use the result at once.
+ * One admin request, whose resources succeed or fail independently. Every step runs on a worker thread. The response always
+ * follows the change, so that the client can use the result at once.
  */
 final class AdminExchange {
-    /** Lets changes share an fsync, without filling the queue of the admin service. */
     private static final int CONCURRENT_RESOURCES = 8;
+
+    /** Lets changes share surveys and fsyncs, without filling the queue of an admin service. */
+    private static final int CALLS_PER_BROKER_GROUP_MAX = 32;
 
     /** No step starts this close to the deadline, because the admin service can take that long. */
     private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long RESULT_BYTES = 512;
+    static final long RESULT_BYTES = 512;
 
     final BrokerServices services;
     final DelegatedAdmin admin;
@@ -54,6 +55,12 @@ final class AdminExchange {
     final KafkaCall<?> call;
     private final KafkaError retriableError;
     private final Map<String, CompletableFuture<TopicConfigs>> configsByBrokerGroup = new ConcurrentHashMap<>();
+
+    /** The latest calls to each broker group, oldest first. Guarded by itself. */
+    private final Map<String, Deque<CompletableFuture<?>>> callsByBrokerGroup = new HashMap<>();
+
+    /** The time after the request's arrival from which no step starts. */
+    private volatile long stepsEndNanos;
 
     /** @param retriableError the error for a temporary fault that has changed nothing */
     AdminExchange(
@@ -67,34 +74,23 @@ final class AdminExchange {
         this.access = access;
         this.call = call;
         this.retriableError = retriableError;
+        this.stepsEndNanos = call.elapsedNanos()
+                + call.context().deadlineNanos()
+                - services.timers().nanoTime()
+                - STEP_NANOS;
+    }
+
+    /** Lets steps start for at least this long after the request's arrival. */
+    void extendStepsTo(long elapsedNanos) {
+        stepsEndNanos = Math.max(stepsEndNanos, elapsedNanos);
     }
 
     AdminRejection retriable(String reason) {
-        return new AdminRejection(retriableError, reason);
+        return new AdminRejection(AdminRejection.Kind.TEMPORARY, retriableError, reason);
     }
 
     <T, V> CompletableFuture<V> after(CompletableFuture<T> step, Function<T, CompletableFuture<V>> next) {
         return step.thenComposeAsync(next, call::execute);
-    }
-
-    /** Like {@link #forEach}, but resources with equal keys get a single rejection. */
-    <T, V> CompletableFuture<List<V>> forEachUnique(
-            List<T> resources,
-            Function<T, String> key,
-            Function<T, CompletableFuture<V>> action,
-            BiFunction<T, AdminRejection, V> rejected) {
-        Map<String, List<T>> byKey =
-                resources.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
-        return forEach(
-                List.copyOf(byKey.values()),
-                same -> {
-                    if (same.size() > 1) {
-                        throw new AdminRejection(
-                                KafkaError.INVALID_REQUEST, "a request must name each resource only once");
-                    }
-                    return action.apply(same.get(0));
-                },
-                (same, rejection) -> rejected.apply(same.get(0), rejection));
     }
 
     /** Returns a result for each resource, in order. The action may throw an {@link AdminRejection}, or fail with one. */
@@ -108,23 +104,31 @@ final class AdminExchange {
             long resultBytes,
             Function<T, CompletableFuture<V>> action,
             BiFunction<T, AdminRejection, V> rejected) {
-        if (resources.size() > CONCURRENT_RESOURCES && !reserveOrClose(resultBytes * resources.size())) {
+        if (!reserveResults(resources.size(), resultBytes)) {
             return completedFuture(List.of());
         }
-        var batch = new Batch<>(resources, action);
-        batch.advance();
-        return batch.done.thenApply(done -> {
-            boolean anySucceeded = !batch.values.isEmpty();
-            List<V> results = new ArrayList<>();
-            for (int i = 0; i < resources.size(); i++) {
-                AdminRejection rejection = batch.rejections.get(i);
-                results.add(
-                        rejection == null
-                                ? Objects.requireNonNull(batch.values.get(i))
-                                : rejected.apply(resources.get(i), report(rejection, anySucceeded)));
-            }
-            return results;
-        });
+        return ResourceBatch.run(resources, CONCURRENT_RESOURCES, action, call::execute)
+                .thenApply(outcomes -> toResults(resources, outcomes, rejected));
+    }
+
+    /** Like {@link #reserveOrClose}. The request's own memory covers a few results. */
+    boolean reserveResults(int count, long resultBytes) {
+        return count <= CONCURRENT_RESOURCES || reserveOrClose(resultBytes * count);
+    }
+
+    /** Converts the final outcomes, and logs the rejections. */
+    <T, V> List<V> toResults(
+            List<T> resources, List<ResourceBatch.Outcome<V>> outcomes, BiFunction<T, AdminRejection, V> rejected) {
+        boolean anySucceeded = outcomes.stream().anyMatch(outcome -> outcome.rejection() == null);
+        List<V> results = new ArrayList<>();
+        for (int i = 0; i < resources.size(); i++) {
+            AdminRejection rejection = outcomes.get(i).rejection();
+            results.add(
+                    rejection == null
+                            ? Objects.requireNonNull(outcomes.get(i).value())
+                            : rejected.apply(resources.get(i), report(rejection, anySucceeded)));
+        }
+        return results;
     }
 
     /** Reserves memory for results. If there is none, closes the connection, because errors would need as much. */
@@ -148,49 +152,6 @@ final class AdminExchange {
         return reported;
     }
 
-    /** Works through resources in rounds, between which the workers serve other requests. */
-    private final class Batch<T, V> {
-        final Map<Integer, V> values = new ConcurrentHashMap<>();
-        final Map<Integer, AdminRejection> rejections = new ConcurrentHashMap<>();
-        final CompletableFuture<EmptyResult> done = new CompletableFuture<>();
-        private final List<T> resources;
-        private final Function<T, CompletableFuture<V>> action;
-        private int started;
-
-        Batch(List<T> resources, Function<T, CompletableFuture<V>> action) {
-            this.resources = resources;
-            this.action = action;
-        }
-
-        void advance() {
-            var round = new CompletableFuture<?>[Math.min(CONCURRENT_RESOURCES, resources.size() - started)];
-            Arrays.setAll(round, i -> start(started++));
-            var unused = CompletableFuture.allOf(round)
-                    .whenCompleteAsync(
-                            (ended, failure) -> {
-                                if (failure != null) {
-                                    done.completeExceptionally(failure);
-                                } else if (started < resources.size()) {
-                                    advance();
-                                } else {
-                                    done.complete(EmptyResult.DONE);
-                                }
-                            },
-                            call::execute);
-        }
-
-        private CompletableFuture<?> start(int index) {
-            CompletableFuture<V> result;
-            try {
-                result = action.apply(resources.get(index));
-            } catch (RuntimeException e) {
-                result = CompletableFuture.failedFuture(e);
-            }
-            return result.handle((value, failure) ->
-                    failure == null ? values.put(index, value) : rejections.put(index, AdminRejection.from(failure)));
-        }
-    }
-
     /** Looks up topics as Metadata does, so the result includes every change that was acknowledged before. */
     <V> CompletableFuture<V> withTopics(
             Stream<String> names, List<UUID> ids, Function<TopicLookup, CompletableFuture<V>> next) {
@@ -205,8 +166,18 @@ final class AdminExchange {
         return configsByBrokerGroup.computeIfAbsent(
                 group.name(),
                 name -> query(group, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
-                        .thenApply(status ->
-                                new TopicConfigs(admin, group.replicas().size(), status)));
+                        .handle((status, failure) -> {
+                            if (failure != null) {
+                                // Nothing has been changed yet, whatever became of the query.
+                                throw retriable(AdminRejection.from(failure).reason);
+                            }
+                            return new TopicConfigs(admin, group.replicas().size(), status);
+                        }));
+    }
+
+    /** Makes {@link #configsIn} ask again where it has failed. */
+    void forgetFailedConfigs() {
+        configsByBrokerGroup.values().removeIf(CompletableFuture::isCompletedExceptionally);
     }
 
     BrokerGroup ownBrokerGroup() {
@@ -234,43 +205,64 @@ final class AdminExchange {
             MethodDescriptor<Q, A> method,
             Q request,
             Function<AdminCode, KafkaError> errors) {
-        if (call.isCancelled()
-                || call.context().deadlineNanos() - services.timers().nanoTime() < STEP_NANOS) {
-            return CompletableFuture.failedFuture(
-                    retriable("the request ran out of time before this resource; try again"));
+        var ended = new CompletableFuture<Void>();
+        return turnIn(target, ended)
+                .thenCompose(turn -> {
+                    if (call.isCancelled() || call.elapsedNanos() > stepsEndNanos) {
+                        throw retriable("the request ran out of time before this resource; try again");
+                    }
+                    return admin.call(caller, target, method, request)
+                            .handleAsync(
+                                    (response, failure) -> {
+                                        if (failure != null) {
+                                            throw rejectionOf(
+                                                    target,
+                                                    Status.fromThrowable(failure)
+                                                            .getCode());
+                                        }
+                                        requireSuccess(response, errors);
+                                        return response;
+                                    },
+                                    call::execute);
+                })
+                .whenComplete((response, failure) -> ended.complete(null));
+    }
+
+    /** Returns a future that completes when a further call to the broker group may start. */
+    private CompletableFuture<?> turnIn(BrokerGroup target, CompletableFuture<?> ended) {
+        synchronized (callsByBrokerGroup) {
+            var calls = callsByBrokerGroup.computeIfAbsent(target.name(), name -> new ArrayDeque<>());
+            calls.add(ended);
+            return calls.size() > CALLS_PER_BROKER_GROUP_MAX ? calls.remove() : completedFuture(null);
         }
-        return admin.call(caller, target, method, request)
-                .handleAsync(
-                        (response, failure) -> {
-                            if (failure != null) {
-                                Status.Code code = Status.fromThrowable(failure).getCode();
-                                String reason = "broker group " + target.name() + " did not complete the request ("
-                                        + code + "); ";
-                                throw switch (code) {
-                                    case UNAVAILABLE, RESOURCE_EXHAUSTED, UNIMPLEMENTED ->
-                                        retriable(reason + "try again");
-                                    default ->
-                                        new AdminRejection(
-                                                KafkaError.REQUEST_TIMED_OUT, reason + "check whether it took effect");
-                                };
-                            }
-                            var status = (AdminStatus) response.getField(
-                                    response.getDescriptorForType().findFieldByName("status"));
-                            KafkaError error = switch (status.getCode()) {
-                                case ADMIN_CODE_OK -> KafkaError.NONE;
-                                case ADMIN_CODE_NO_LEADER -> retriableError;
-                                case ADMIN_CODE_UNKNOWN_OUTCOME, ADMIN_CODE_INTERNAL -> KafkaError.REQUEST_TIMED_OUT;
-                                default ->
-                                    status.getTemporary() || status.getUnsupported()
-                                            ? retriableError
-                                            : errors.apply(status.getCode());
-                            };
-                            if (error != KafkaError.NONE) {
-                                throw new AdminRejection(error, status.getMessage());
-                            }
-                            return response;
-                        },
-                        call::execute);
+    }
+
+    private AdminRejection rejectionOf(BrokerGroup target, Status.Code code) {
+        String reason = "broker group " + target.name() + " did not complete the request (" + code + "); ";
+        return switch (code) {
+            case UNAVAILABLE, RESOURCE_EXHAUSTED, UNIMPLEMENTED -> retriable(reason + "try again");
+            default -> AdminRejection.unconfirmed(reason + "check whether it took effect");
+        };
+    }
+
+    private void requireSuccess(Message response, Function<AdminCode, KafkaError> errors) {
+        var status =
+                (AdminStatus) response.getField(response.getDescriptorForType().findFieldByName("status"));
+        switch (status.getCode()) {
+            case ADMIN_CODE_OK -> {}
+            case ADMIN_CODE_NO_LEADER -> throw retriable(status.getMessage());
+            case ADMIN_CODE_UNKNOWN_OUTCOME -> throw AdminRejection.unconfirmed(status.getMessage());
+            case ADMIN_CODE_INTERNAL -> throw new AdminRejection(KafkaError.REQUEST_TIMED_OUT, status.getMessage());
+            default -> {
+                if (status.getTemporary() || status.getUnsupported()) {
+                    throw retriable(status.getMessage());
+                }
+                KafkaError error = errors.apply(status.getCode());
+                if (error != KafkaError.NONE) {
+                    throw new AdminRejection(error, status.getMessage());
+                }
+            }
+        }
     }
 
     /** The handlers have validated the values, so another rejection comes from a quota or a limit of the broker group. */

@@ -137,17 +137,17 @@ record ConfigAdminHandler(AdminExchange exchange) {
 
     private CompletableFuture<AlterConfigs.Response> alter(
             IncrementalAlterConfigs.Request request, boolean resetsOthers) {
-        return exchange.withTopics(
-                        request.resources().stream()
-                                .filter(resource -> resource.resourceType() == TOPIC)
-                                .map(IncrementalAlterConfigs.Resource::resourceName),
-                        List.of(),
-                        topics -> exchange.forEachUnique(
-                                request.resources(),
-                                resource -> resource.resourceType() + ":" + resource.resourceName(),
-                                resource -> alter(resource, topics, resetsOthers, request.validateOnly())
-                                        .thenApply(done -> altered(resource, KafkaError.NONE, null)),
-                                (resource, rejection) -> altered(resource, rejection.error, rejection.reason)))
+        var names = request.resources().stream()
+                .filter(resource -> resource.resourceType() == TOPIC)
+                .map(IncrementalAlterConfigs.Resource::resourceName);
+        // A repeated change of settings has no further effect.
+        return new TopicChanges(exchange, TopicChanges.DEFAULT_TIMEOUT_MILLIS, names, List.of())
+                .apply(
+                        request.resources(),
+                        resource -> resource.resourceType() + ":" + resource.resourceName(),
+                        (resource, attempt) -> alter(resource, attempt.topics(), resetsOthers, request.validateOnly())
+                                .thenApply(done -> altered(resource, KafkaError.NONE, null)),
+                        (resource, rejection) -> altered(resource, rejection.error, rejection.reason))
                 .thenApply(results -> new AlterConfigs.Response(0, results));
     }
 

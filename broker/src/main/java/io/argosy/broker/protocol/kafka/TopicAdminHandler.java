@@ -4,6 +4,7 @@ import static io.argosy.broker.protocol.kafka.MetadataHandler.NO_TOPIC_ID;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.protocol.kafka.TopicChanges.Attempt;
 import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -52,30 +53,31 @@ record TopicAdminHandler(AdminExchange exchange) {
     private static final String LOG_DIRECTORY = "argosy";
 
     CompletableFuture<CreateTopics.Response> create(CreateTopics.Request request) {
-        return exchange.withTopics(
-                        request.topics().stream().map(CreateTopics.RequestTopic::name),
-                        List.of(),
-                        topics -> exchange.forEachUnique(
-                                request.topics(),
-                                CreateTopics.RequestTopic::name,
-                                topic -> create(topic, topics, request.validateOnly()),
-                                (topic, rejection) -> new CreateTopics.Result(
-                                        topic.name(),
-                                        NO_TOPIC_ID,
-                                        rejection.error,
-                                        rejection.reason,
-                                        UNSPECIFIED,
-                                        UNSPECIFIED,
-                                        List.of())))
+        var names = request.topics().stream().map(CreateTopics.RequestTopic::name);
+        return new TopicChanges(exchange, request.timeoutMs(), names, List.of())
+                .apply(
+                        request.topics(),
+                        CreateTopics.RequestTopic::name,
+                        (topic, attempt) -> create(topic, attempt, request.validateOnly()),
+                        (topic, rejection) -> new CreateTopics.Result(
+                                topic.name(),
+                                NO_TOPIC_ID,
+                                rejection.error,
+                                rejection.reason,
+                                UNSPECIFIED,
+                                UNSPECIFIED,
+                                List.of()))
                 .thenApply(results -> new CreateTopics.Response(0, results));
     }
 
     private CompletableFuture<CreateTopics.Result> create(
-            CreateTopics.RequestTopic topic, TopicLookup topics, boolean validateOnly) {
+            CreateTopics.RequestTopic topic, Attempt attempt, boolean validateOnly) {
         String name = topic.name();
+        TopicLookup topics = attempt.topics();
         exchange.access.requireCreate(exchange.call, name);
-        if (topics.find(name).isPresent()) {
-            throw new AdminRejection(KafkaError.TOPIC_ALREADY_EXISTS, "topic " + name + " already exists");
+        if (topics.find(name).isPresent()
+                && (validateOnly || attempt.beforeUnconfirmed().isEmpty())) {
+            throw alreadyExists(name);
         }
         if (!ResourceNames.creatableBySend(name)) {
             throw new AdminRejection(
@@ -105,18 +107,22 @@ record TopicAdminHandler(AdminExchange exchange) {
                             .mapToObj(index -> byIndex.getOrDefault(index, List.of()))
                             .toList());
         }
-        return exchange.configsIn(host).thenCompose(configs -> createIn(host, configs, topic, topics, validateOnly));
+        return exchange.configsIn(host).thenCompose(configs -> createIn(host, configs, topic, attempt, validateOnly));
+    }
+
+    private static AdminRejection alreadyExists(String topic) {
+        return new AdminRejection(KafkaError.TOPIC_ALREADY_EXISTS, "topic " + topic + " already exists");
     }
 
     private CompletableFuture<CreateTopics.Result> createIn(
             BrokerGroup host,
             TopicConfigs configs,
             CreateTopics.RequestTopic topic,
-            TopicLookup topics,
+            Attempt attempt,
             boolean validateOnly) {
         String name = topic.name();
+        TopicLookup topics = attempt.topics();
         short replicas = (short) host.replicas().size();
-
         if (topic.replicationFactor() != UNSPECIFIED
                 && (topic.replicationFactor() < 1 || topic.replicationFactor() > replicas)) {
             throw new AdminRejection(
@@ -157,6 +163,14 @@ record TopicAdminHandler(AdminExchange exchange) {
                         .map(config ->
                                 new CreateTopics.Config(config.name(), config.value(), false, config.source(), false))
                         .toList());
+        HostedTopic existing = topics.find(name).orElse(null);
+        if (existing != null) {
+            // The unconfirmed attempt has created it, unless it differs from the request.
+            if (existing.queueCount() != count || !existing.host().name().equals(host.name())) {
+                throw alreadyExists(name);
+            }
+            return completedFuture(result.apply(existing.id()));
+        }
         AlterTopicRequest settings = change.request();
         if (validateOnly) {
             List<Integer> shares =
@@ -177,7 +191,14 @@ record TopicAdminHandler(AdminExchange exchange) {
                 .setMaxMessageBytes(settings.getMaxMessageBytes())
                 .putAllKafkaSettings(settings.getKafkaSettingsMap())
                 .setCompaction(settings.getCompaction());
-        return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), AdminExchange::topicError)
+        Function<AdminCode, KafkaError> errors = code -> {
+            if (code == AdminCode.ADMIN_CODE_ALREADY_EXISTS
+                    && attempt.beforeUnconfirmed().isPresent()) {
+                throw exchange.retriable("topic " + name + " has just been created");
+            }
+            return AdminExchange.topicError(code);
+        };
+        return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), errors)
                 .thenCompose(created -> created.getTopic().getPinned()
                         ? completedFuture(created)
                         : pin(host, name).thenApply(ended -> created))
@@ -254,22 +275,26 @@ record TopicAdminHandler(AdminExchange exchange) {
     }
 
     CompletableFuture<CreatePartitions.Response> addPartitions(CreatePartitions.Request request) {
-        return exchange.withTopics(
-                        request.topics().stream().map(CreatePartitions.RequestTopic::name),
-                        List.of(),
-                        topics -> exchange.forEachUnique(
-                                request.topics(),
-                                CreatePartitions.RequestTopic::name,
-                                topic -> addPartitions(topic, topics, request.validateOnly()),
-                                (topic, rejection) ->
-                                        new CreatePartitions.Result(topic.name(), rejection.error, rejection.reason)))
+        var names = request.topics().stream().map(CreatePartitions.RequestTopic::name);
+        return new TopicChanges(exchange, request.timeoutMs(), names, List.of())
+                .apply(
+                        request.topics(),
+                        CreatePartitions.RequestTopic::name,
+                        (topic, attempt) -> addPartitions(topic, attempt, request.validateOnly()),
+                        (topic, rejection) ->
+                                new CreatePartitions.Result(topic.name(), rejection.error, rejection.reason))
                 .thenApply(results -> new CreatePartitions.Response(0, results));
     }
 
     private CompletableFuture<CreatePartitions.Result> addPartitions(
-            CreatePartitions.RequestTopic wanted, TopicLookup topics, boolean validateOnly) {
+            CreatePartitions.RequestTopic wanted, Attempt attempt, boolean validateOnly) {
         requireManage(wanted.name(), "adding partitions");
+        TopicLookup topics = attempt.topics();
         HostedTopic topic = topics.require(wanted.name());
+        var success = new CreatePartitions.Result(topic.name(), KafkaError.NONE, null);
+        if (attempt.beforeUnconfirmed().isPresent() && topic.queueCount() == wanted.count()) {
+            return completedFuture(success);
+        }
         requirePartitionCount(
                 wanted.count(), topic.queueCount() + 1, "topic " + topic.name() + " can only grow, so it");
         List<CreatePartitions.Assignment> assignments = Objects.requireNonNullElse(wanted.assignments(), List.of());
@@ -283,6 +308,7 @@ record TopicAdminHandler(AdminExchange exchange) {
                             .map(CreatePartitions.Assignment::brokerIds)
                             .toList());
         }
+        requireLeaders(topics, topic);
         var change = AlterTopicRequest.newBuilder().setName(topic.name());
         return exchange.describeOnLeader(topic.host(), topic.name())
                 .thenCompose(owner -> {
@@ -306,7 +332,17 @@ record TopicAdminHandler(AdminExchange exchange) {
                                     /* validateOnly= */ false)
                             .thenAccept(done -> {});
                 })
-                .thenApply(done -> new CreatePartitions.Result(topic.name(), KafkaError.NONE, null));
+                .thenApply(done -> success);
+    }
+
+    /** Avoids attempts that must fail, and their audit events. A forgotten broker group has no replicas, and is left to the owner. */
+    private static void requireLeaders(TopicLookup topics, HostedTopic topic) {
+        for (ClusterMetadataApi.Replicas host :
+                topics.requirePartitions(topic.name()).hosts()) {
+            if (host.leader().isEmpty() && !host.nodeIds().isEmpty()) {
+                throw topics.unavailable(host);
+            }
+        }
     }
 
     CompletableFuture<DeleteTopics.Response> delete(DeleteTopics.Request request) {
@@ -314,29 +350,44 @@ record TopicAdminHandler(AdminExchange exchange) {
                         request.topics().stream(),
                         request.topicNames().stream().map(name -> new DeleteTopics.RequestTopic(name, NO_TOPIC_ID)))
                 .toList();
-        return exchange.withTopics(
-                        named.stream().flatMap(topic -> Stream.ofNullable(topic.name())),
-                        named.stream()
-                                .map(DeleteTopics.RequestTopic::topicId)
-                                .filter(id -> !id.equals(NO_TOPIC_ID))
-                                .toList(),
-                        topics -> exchange.forEachUnique(
-                                named,
-                                topic -> topic.topicId() + topic.name(),
-                                topic -> delete(topic, topics),
-                                (topic, rejection) -> new DeleteTopics.Result(
-                                        topic.name(), topic.topicId(), rejection.error, rejection.reason)))
+        var names = named.stream().flatMap(topic -> Stream.ofNullable(topic.name()));
+        List<UUID> ids = named.stream()
+                .map(DeleteTopics.RequestTopic::topicId)
+                .filter(id -> !id.equals(NO_TOPIC_ID))
+                .toList();
+        return new TopicChanges(exchange, request.timeoutMs(), names, ids)
+                .apply(
+                        named,
+                        topic -> topic.topicId() + topic.name(),
+                        this::delete,
+                        (topic, rejection) -> new DeleteTopics.Result(
+                                topic.name(), topic.topicId(), rejection.error, rejection.reason))
                 .thenApply(results -> new DeleteTopics.Response(0, results));
     }
 
-    private CompletableFuture<DeleteTopics.Result> delete(DeleteTopics.RequestTopic named, TopicLookup topics) {
+    private CompletableFuture<DeleteTopics.Result> delete(DeleteTopics.RequestTopic named, Attempt attempt) {
         if ((named.name() == null) == named.topicId().equals(NO_TOPIC_ID)) {
             throw new AdminRejection(KafkaError.INVALID_REQUEST, "give either the name or the ID of a topic");
         }
         boolean byId = named.name() == null;
-        String name = named.name() == null ? topics.require(named.topicId()).name() : named.name();
+        // After an unconfirmed attempt, a new topic of the same name is not the one to delete.
+        TopicLookup original = attempt.beforeUnconfirmed().orElse(attempt.topics());
+        String name = named.name() == null ? original.require(named.topicId()).name() : named.name();
         requireManage(name, "deleting a topic");
-        HostedTopic topic = byId ? topics.require(named.topicId()) : topics.require(name);
+        UUID id = (byId ? original.require(named.topicId()) : original.require(name)).id();
+        var success = new DeleteTopics.Result(name, id, KafkaError.NONE, null);
+        TopicLookup topics = attempt.topics();
+        HostedTopic topic = (byId ? topics.find(id) : topics.find(name)).orElse(null);
+        if (topic == null) {
+            return completedFuture(success);
+        }
+        if (!topic.id().equals(id)) {
+            throw new AdminRejection(
+                    KafkaError.REQUEST_TIMED_OUT,
+                    "the deletion was not confirmed, and topic " + name
+                            + " now has another ID; check it before you try again");
+        }
+        requireLeaders(topics, topic);
         var deletion = DeleteTopicRequest.newBuilder().setName(name).setAllCopies(!byId);
         Function<AdminCode, KafkaError> errors = code -> byId && code == AdminCode.ADMIN_CODE_NOT_FOUND
                 ? KafkaError.UNKNOWN_TOPIC_ID
@@ -354,7 +405,7 @@ record TopicAdminHandler(AdminExchange exchange) {
         return addressed
                 .thenCompose(request ->
                         exchange.send(topic.host(), AdminGrpc.getDeleteTopicMethod(), request.build(), errors))
-                .thenApply(done -> new DeleteTopics.Result(name, topic.id(), KafkaError.NONE, null));
+                .thenApply(done -> success);
     }
 
     CompletableFuture<DescribeLogDirs.Response> describeSizes(DescribeLogDirs.Request request) {

@@ -91,9 +91,12 @@ final class TopicLookup {
 
     /** A topic that the caller may not see is unknown. */
     HostedTopic require(UUID id) {
-        return Optional.ofNullable(byId.get(id))
-                .flatMap(this::resolve)
-                .orElseThrow(() -> new AdminRejection(KafkaError.UNKNOWN_TOPIC_ID, "there is no topic with this ID"));
+        return find(id).orElseThrow(
+                        () -> new AdminRejection(KafkaError.UNKNOWN_TOPIC_ID, "there is no topic with this ID"));
+    }
+
+    Optional<HostedTopic> find(UUID id) {
+        return Optional.ofNullable(byId.get(id)).flatMap(this::resolve);
     }
 
     private Optional<HostedTopic> resolve(Topic found) {

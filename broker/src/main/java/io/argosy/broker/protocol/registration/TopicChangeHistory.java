@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
-import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.leader.cluster.RecentTopicChanges;
 import io.argosy.broker.state.topic.TopicCatalog.Change;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.Delta;
@@ -8,9 +8,6 @@ import io.argosy.proto.v1.GroupFence;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.wire.route.PartitionMap;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -20,18 +17,10 @@ import java.util.Optional;
  */
 final class TopicChangeHistory {
 
-    private static final int CHANGES_MAX = 4096;
-
-    private final Deque<Change> changes = new ArrayDeque<>();
+    private final RecentTopicChanges changes = new RecentTopicChanges();
 
     void add(Change change) {
-        if (!changes.isEmpty() && change.version() != changes.getLast().version() + 1) {
-            changes.clear();
-        }
         changes.add(change);
-        if (changes.size() > CHANGES_MAX) {
-            changes.remove();
-        }
     }
 
     void clear() {
@@ -39,24 +28,19 @@ final class TopicChangeHistory {
     }
 
     boolean hasNewerThan(long version) {
-        return !changes.isEmpty() && changes.getLast().version() > version;
+        return changes.latestVersion() > version;
     }
 
     /** Returns each topic's last change since the version; empty if the history does not reach back that far. */
     Optional<Delta> changesSince(long version, GroupFence fence) {
-        if (changes.isEmpty() || changes.getFirst().version() > version + 1) {
+        Map<String, Change> lastByName = changes.since(version).orElse(null);
+        if (lastByName == null) {
             return Optional.empty();
-        }
-        Map<String, Change> lastByName = new LinkedHashMap<>();
-        for (Change change : changes) {
-            if (change.version() > version) {
-                lastByName.put(topicNameOf(change), change);
-            }
         }
         Delta.Builder delta = Delta.newBuilder()
                 .setFence(fence)
                 .setBaseTopicsVersion(version)
-                .setTopicsVersion(Math.max(version, changes.getLast().version()));
+                .setTopicsVersion(Math.max(version, changes.latestVersion()));
         lastByName.forEach((name, change) -> {
             if (change instanceof Change.Created created) {
                 delta.addChangedTopics(toTopicRoute(created.topic()));
@@ -87,18 +71,5 @@ final class TopicChangeHistory {
                 .setReadOnly(!topic.permission().mayWrite())
                 .setWriteOnly(!topic.permission().mayRead())
                 .build();
-    }
-
-    private static String topicNameOf(TopicCatalog.Change change) {
-        if (change instanceof Change.Created created) {
-            return created.topic().name();
-        }
-        if (change instanceof Change.Altered altered) {
-            return altered.topic().name();
-        }
-        if (change instanceof Change.Deleted deleted) {
-            return deleted.name();
-        }
-        throw new AssertionError(change);
     }
 }

@@ -13,12 +13,16 @@ import io.argosy.broker.state.topic.TopicCommandOutcome.Missing;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.PartitionMap;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies {@link ChangePart} to the {@link TopicTable}, and keeps other commands from contradicting a partition map. The applier
@@ -28,10 +32,17 @@ import java.util.stream.IntStream;
  * their UUID, so a purged part needs no row. All fences (4 bytes each) are stored under one key.
  */
 public final class PartTable {
-    private static final int FENCES = 256;
+    public static final int FENCES = 256;
+
+    private record IndexEntry(UUID topicUuid, int topicId) {}
 
     private final TopicTable topics;
     private final AtomicIntegerArray fences = new AtomicIntegerArray(FENCES);
+
+    /** The topics with a map, including the soft-deleted ones. */
+    private final NavigableSet<IndexEntry> index = new ConcurrentSkipListSet<>(
+            Comparator.comparing(IndexEntry::topicUuid).thenComparingInt(IndexEntry::topicId));
+
     private boolean dirty;
     private Predicate<Feature> featureEnabled = any -> false;
     private TopicTable.ExtendListener adoptionListener = (topicId, queueCount, readers, entryTimeMillis) -> {};
@@ -61,8 +72,15 @@ public final class PartTable {
         return topic -> copy[slotOf(topic)];
     }
 
-    private static int slotOf(UUID topic) {
+    /** Returns the number of the topic's fence. Of two concurrent commands with the same fence, one has no effect. */
+    public static int slotOf(UUID topic) {
         return Math.floorMod(topic.getLeastSignificantBits(), FENCES);
+    }
+
+    /** Changes the last byte of a UUID, so that it has the fence of this number. */
+    public static UUID withSlot(UUID topic, long slot) {
+        long low = topic.getLeastSignificantBits() - slotOf(topic) + Math.floorMod(slot, FENCES);
+        return new UUID(topic.getMostSignificantBits(), low);
     }
 
     /** Returns the topic that the command addresses, which can be soft-deleted or have another name. */
@@ -70,12 +88,38 @@ public final class PartTable {
         if (command.topicId() != 0) {
             return topics.topicIncludingDeleted(command.topicId());
         }
-        Predicate<TopicView> matches = topic -> topic.partitionMap()
-                .filter(map -> map.topicUuid().equals(command.map().topicUuid()))
-                .isPresent();
+        UUID uuid = command.map().topicUuid();
         return topics.topic(command.part().name())
-                .filter(matches)
-                .or(() -> topics.allIncludingDeleted().stream().filter(matches).findFirst());
+                .filter(topic -> hasMap(topic, uuid))
+                .or(() -> find(uuid));
+    }
+
+    /** Returns this broker group's part of a topic, which can be soft-deleted. */
+    public Optional<TopicView> find(UUID topicUuid) {
+        return index.subSet(new IndexEntry(topicUuid, 0), new IndexEntry(topicUuid, Integer.MAX_VALUE)).stream()
+                .flatMap(entry -> topics.topicIncludingDeleted(entry.topicId).stream())
+                .filter(topic -> hasMap(topic, topicUuid))
+                .findFirst();
+    }
+
+    private static boolean hasMap(TopicView topic, UUID topicUuid) {
+        return topic.partitionMap().map(PartitionMap::topicUuid).equals(Optional.of(topicUuid));
+    }
+
+    /** Updates the index when a topic is stored or purged. Null stands for no topic. */
+    void onReplaced(@Nullable TopicView before, @Nullable TopicView after) {
+        Optional<IndexEntry> added = entryOf(after);
+        added.ifPresent(index::add);
+        Optional<IndexEntry> removed = entryOf(before);
+        if (!removed.equals(added)) {
+            removed.ifPresent(index::remove);
+        }
+    }
+
+    private static Optional<IndexEntry> entryOf(@Nullable TopicView topic) {
+        return topic == null
+                ? Optional.empty()
+                : topic.partitionMap().map(map -> new IndexEntry(map.topicUuid(), topic.topicId()));
     }
 
     TopicCommandOutcome apply(ChangePart command, long entryTimeMillis) {
@@ -180,6 +224,9 @@ public final class PartTable {
     }
 
     void load(StateStore store) {
+        index.removeIf(entry -> topics.topicIncludingDeleted(entry.topicId)
+                .filter(topic -> hasMap(topic, entry.topicUuid))
+                .isEmpty());
         ByteBuffer stored = ByteBuffer.wrap(store.get(KeyRange.PART_FENCES).orElse(new byte[4 * FENCES]));
         IntStream.range(0, FENCES).forEach(slot -> fences.set(slot, stored.getInt()));
     }

@@ -93,6 +93,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private final AtomicInteger highestBrokerNameCount = new AtomicInteger();
     private volatile long version;
     private volatile int nextTopicIdAtLoad;
+    private volatile long publishedQueueCount;
     private final AtomicLong settingsChangeCount = new AtomicLong();
 
     // Only the applier thread uses the following fields.
@@ -142,6 +143,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         loaded.forEach(this::put);
         byName.values().removeIf(topic -> !topic.equals(topicOrNull(topic.topicId())));
         parts.load(store);
+        publishedQueueCount = totalQueueCount;
         version = appliedVersion;
     }
 
@@ -270,6 +272,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return byName.values().stream()
                 .sorted(Comparator.comparing(TopicView::name))
                 .toList();
+    }
+
+    /** Returns whether more queues fit into the broker group, if necessary after the soft-deleted topics are purged. */
+    public boolean hasRoomForQueues(int more) {
+        return publishedQueueCount + more <= BROKER_GROUP_QUEUES_MAX
+                || byName.values().stream().mapToLong(TopicView::queueCount).sum() + more <= BROKER_GROUP_QUEUES_MAX;
     }
 
     public boolean isEmpty() {
@@ -667,6 +675,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     void purge(TopicView topic) {
         removeFromDeleted(topic);
         byId[topic.topicId()] = null;
+        parts.onReplaced(topic, null);
         totalQueueCount -= topic.queueCount();
         dirtyIds.add(topic.topicId());
         deleteListeners.forEach(listener -> listener.accept(topic.topicId()));
@@ -761,6 +770,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (version == appliedVersion) {
             return;
         }
+        publishedQueueCount = totalQueueCount;
         version = appliedVersion;
         for (Change change : pendingChanges) {
             listeners.forEach(listener -> listener.accept(change));
@@ -775,6 +785,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (topic.topicId() >= ids.length) {
             ids = Arrays.copyOf(ids, Math.max(topic.topicId() + 1, ids.length * 2));
         }
+        parts.onReplaced(ids[topic.topicId()], topic);
         ids[topic.topicId()] = topic;
         byId = ids;
         if (topic.isDeleted()) {

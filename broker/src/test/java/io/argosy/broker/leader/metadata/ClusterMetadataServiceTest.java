@@ -23,6 +23,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.leader.cluster.PartHost;
+import io.argosy.broker.leader.cluster.ReportedTopics;
 import io.argosy.broker.leader.cluster.TopicPreparation;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
@@ -116,7 +117,7 @@ final class ClusterMetadataServiceTest {
                     routes.get(0),
                     new Confirmation(new ReplicaId(1), 9, 1, List.of()),
                     survey.directory(),
-                    Optional.of(Map.copyOf(topicsOfPeer))));
+                    ReportedTopics.all(Map.copyOf(topicsOfPeer))));
         }
 
         @Override
@@ -226,6 +227,17 @@ final class ClusterMetadataServiceTest {
         assertThat(topicsOf(response)).containsExactly("t 3", "new HA_NOT_AVAILABLE");
         assertThat(resultOf(response).cluster().leader()).isEmpty();
         assertThat(resultOf(response).cluster().liveNodes()).hasSize(3);
+    }
+
+    @Test
+    void replicaOfABrokerGroupThatIsDownRespondsAtOnceUntilItHasALeader() {
+        leadership.loseLeader(6);
+        timers.advance(MetadataSynchronizer.OUTAGE_AFTER);
+
+        assertThat(topicsOf(ask(false, "t", "new"))).containsExactly("t 3", "new HA_NOT_AVAILABLE");
+
+        leadership.becomeFollower(7, 3);
+        assertThat(ask(false)).isNotDone();
     }
 
     @Test

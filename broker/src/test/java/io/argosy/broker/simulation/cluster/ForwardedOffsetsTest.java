@@ -163,7 +163,7 @@ final class ForwardedOffsetsTest {
         assertThat(world.await(remote.commit(1, ""))).contains(ErrorCode.HA_NOT_AVAILABLE);
         assertThat(world.await(remote.commit(1, "x".repeat(4097)))).contains(ErrorCode.PAYLOAD_TOO_LARGE);
         assertThatThrownBy(() -> world.await(remote.lookUp(Optional.empty())))
-                .hasMessageContaining("broker-group forget a");
+                .hasMessageContaining("broker group a does not respond");
         assertThat(world.await(local.commit(1, ""))).isEmpty();
         assertThat(world.await(local.lookUp(Optional.of(Set.of(local.queue))))).isOne();
     }
@@ -240,7 +240,7 @@ final class ForwardedOffsetsTest {
         world.isolated.add("a");
         assertThatThrownBy(() -> world.await(remote.start()))
                 .as("only the lookup fails")
-                .hasMessageContaining("broker-group forget a");
+                .hasMessageContaining("broker group a does not respond");
         world.isolated.clear();
         world.run(8000);
 

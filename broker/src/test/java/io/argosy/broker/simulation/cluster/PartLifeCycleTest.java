@@ -1,19 +1,25 @@
 package io.argosy.broker.simulation.cluster;
 
+import static io.argosy.broker.simulation.cluster.SimulatedConsumer.CALLER;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
 import io.argosy.broker.leader.cluster.PartError;
 import io.argosy.broker.leader.cluster.PartitionMapOwner;
+import io.argosy.broker.leader.cluster.ReportedTopics;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ChangePart;
 import io.argosy.broker.state.command.ChangePart.Action;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
 import io.argosy.wire.route.PartitionMap;
@@ -27,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Creates, grows, deletes, restores and unpins topics with partition maps while leaders crash and calls arrive late. */
@@ -193,6 +200,259 @@ final class PartLifeCycleTest {
                                 .orElseThrow(),
                         "t"));
         assertThat(part("g3").flatMap(TopicView::partitionMap)).isEqualTo(topic.partitionMap());
+    }
+
+    private void loseAndForget(String group) {
+        world.stop(group);
+        world.leaders.values().forEach(world::refreshRoutes);
+        // Calls of the lost broker group can still arrive.
+        world.run(world.delayMillisMax);
+        SimulatedLeader survivor = world.leaders.values().iterator().next();
+        assertThat(world.await(survivor.cluster.forget(group))).isEmpty();
+    }
+
+    private void startReplacement(String group) {
+        world.refreshRoutes(world.start(group));
+        world.run(10_000);
+    }
+
+    private PartitionMap mapIn(String group) {
+        return part(group).flatMap(TopicView::partitionMap).orElseThrow();
+    }
+
+    @Test
+    void replacementOfTheOwnerAdoptsTheMapWithItsSettingsAndConsumerGroups() {
+        var reader = new Subscriber("billing", true, List.of());
+        var topic = new CreateTopic(1, "t", 4, Duration.ofDays(400));
+        TopicView lost = world.await(maps("g1").create("", topic, GROUPS, List.of(reader)));
+        TopicView survivor = part("g2").orElseThrow();
+        loseAndForget("g1");
+        var query = new TopicQuery(false, List.of("t"), List.of(), false);
+        assertThat(world.await(leader("g2").metadata.describeTopics(CALLER, query, Runnable::run))
+                        .topics()
+                        .get(0)
+                        .hosts())
+                .extracting(host -> host.leader().isPresent())
+                .containsExactly(false, true, true, false);
+
+        startReplacement("g1");
+
+        TopicView adopted = part("g1").orElseThrow();
+        assertThat(adopted.partitionMap()).isEqualTo(lost.partitionMap());
+        assertThat(adopted.queueCount()).isEqualTo(2);
+        assertThat(adopted.clusterWideSettings()).isEqualTo(lost.clusterWideSettings());
+        assertThat(leader("g1").replica.groupTable.subscribers(adopted.topicId()))
+                .containsExactly(reader);
+        assertThat(part("g2")).contains(survivor);
+        world.await(maps("g1").grow("", adopted, 6, List.of(), false));
+        assertThat(mapIn("g3").visibleCount()).isEqualTo(6);
+        world.await(maps("g1").delete(part("g1").orElseThrow(), 0));
+        world.run(10_000);
+        assertThat(GROUPS).allMatch(group -> part(group).isEmpty());
+    }
+
+    @Test
+    void replacementWaitsForTheOnlyHostOfAnAddedPartition() {
+        world.await(maps("g1").grow("", create("g1"), 4, List.of("g3"), false));
+        PartitionMap grown = mapIn("g3");
+        loseAndForget("g1");
+        SimulatedLeader host = leader("g3");
+        world.stop("g3");
+
+        startReplacement("g1");
+        assertThatThrownBy(() -> create("g1", "g2")).hasMessageContaining("g3 does not respond");
+        world.restart(host);
+        world.run(10_000);
+
+        assertThat(mapIn("g1")).isEqualTo(grown);
+        world.await(maps("g1").grow("", part("g1").orElseThrow(), 5, List.of("g2"), false));
+        assertThat(GROUPS).allMatch(group -> mapIn(group).includes(grown));
+    }
+
+    @Test
+    void replacementAdoptsNoShorterMapWhileABrokerGroupIsDown() {
+        create("g1", "g2");
+        PartitionMap longer = mapIn("g2").grownTo(4, List.of("g3"), any -> true);
+        loseAndForget("g1");
+        plant("g3", longer);
+        world.run(5000);
+        world.isolated.add("g3");
+
+        startReplacement("g1");
+        assertThat(part("g1")).isEmpty();
+        world.isolated.clear();
+        world.run(10_000);
+
+        assertThat(GROUPS).allMatch(group -> mapIn(group).equals(longer.withVisibleCount(4)));
+    }
+
+    @Test
+    void restoredOwnerAdoptsATopicThatWasCreatedAfterItsBackup() {
+        int backupIndex = leader("g1").lastIndex();
+        TopicView lost = create("g1", "g2");
+
+        world.restore(leader("g1"), SimulatedCluster.Restore.FORCED_RECOVERY, backupIndex);
+        world.run(15_000);
+
+        assertThat(part("g1").flatMap(TopicView::partitionMap)).isEqualTo(lost.partitionMap());
+    }
+
+    @Test
+    void replacementKeepsAMatchingCopyAndLeavesOtherTopicsOfTheNameAlone() {
+        for (int queueCount : List.of(2, 5)) {
+            world = start(0);
+            create("g1", "g2");
+            loseAndForget("g1");
+            world.start("g1").propose(new CreateTopic(1, "t", queueCount, Duration.ofDays(1)));
+            int topicId = part("g1").orElseThrow().topicId();
+            world.refreshRoutes(leader("g1"));
+            world.run(10_000);
+
+            assertThat(part("g1").orElseThrow().topicId()).isEqualTo(topicId);
+            assertThat(part("g1").orElseThrow().pinned()).isEqualTo(queueCount == 2);
+            assertThat(part("g2")).isPresent();
+        }
+    }
+
+    @Test
+    void lossOfAnOwnerDuringAnyOperationRenumbersNoPartition() {
+        int adoptedCount = 0;
+        for (int seed = 1; seed <= Integer.getInteger("parts.seeds", 15); seed++) {
+            world = start(seed);
+            world.delayedPercent = 4;
+            for (int tick = 0; tick < 500; tick++) {
+                if (world.random.nextInt(10) == 0) {
+                    var unused = operate(world.pick(GROUPS));
+                }
+                world.run(1);
+            }
+            String lost = world.pick(GROUPS);
+            List<PartitionMap> served = leader(lost).replica.topics.all().stream()
+                    .flatMap(topic -> topic.partitionMap().stream())
+                    .filter(map -> map.owner().equals(lost) && map.pending() == Operation.NONE)
+                    .filter(map -> map.visibleCount() > 0)
+                    .map(map -> PartitionMap.of(
+                            map.topicUuid(),
+                            IntStream.range(0, map.visibleCount())
+                                    .mapToObj(map::groupOf)
+                                    .toList()))
+                    .filter(visible -> visible.groups().size() > 1)
+                    .toList();
+            world.delayedPercent = 0;
+            loseAndForget(lost);
+            startReplacement(lost);
+            world.start(world.pick(GROUPS));
+            world.run(20_000);
+
+            for (PartitionMap map : served) {
+                assertThat(map.groups())
+                        .as("seed %d: %s", seed, map)
+                        .allMatch(group -> partOf(map, group)
+                                .filter(part -> !part.isDeleted())
+                                .flatMap(TopicView::partitionMap)
+                                .filter(copy -> copy.includes(map) && copy.visibleCount() == copy.size())
+                                .isPresent());
+            }
+            adoptedCount += served.size();
+        }
+        assertThat(adoptedCount).isPositive();
+    }
+
+    @Test
+    void topicOfAnIsolatedHostIsDeletedNowhere() {
+        TopicView topic = create("g1", "g2");
+        TopicView other = part("g2").orElseThrow();
+        world.isolated.add("g2");
+
+        assertThatThrownBy(() -> world.await(maps("g1").delete(topic, 0)))
+                .hasMessageContaining("g2 does not respond")
+                .hasMessageNotContaining("forget");
+        assertThatThrownBy(() -> world.await(maps("g2").delete(other, 0))).hasMessageContaining("g1 does not respond");
+        assertThat(leader("g2").metadata.ensurePinned(CALLER, "t")).isEmpty();
+        world.isolated.clear();
+        world.run(10_000);
+
+        assertThat(part("g1")).contains(topic);
+        assertThat(part("g2")).contains(other);
+    }
+
+    @Test
+    void growthNeedsOnlyTheBrokerGroupsOfTheMap() {
+        TopicView topic = create("g1", "g2");
+        world.isolated.add("g3");
+
+        world.await(maps("g1").grow("", topic, 5, List.of(), false));
+
+        assertThat(mapIn("g2").visibleCount()).isEqualTo(5);
+        assertThatThrownBy(() -> world.await(maps("g1").grow("", topic, 6, List.of("g3"), false)))
+                .hasMessageContaining("g3 does not respond");
+    }
+
+    @Test
+    void restoredOwnerGrowsNothingWhileABrokerGroupMayHaveALongerMap() {
+        TopicView topic = create("g1", "g2");
+        world.restore(
+                leader("g1"),
+                SimulatedCluster.Restore.FORCED_RECOVERY,
+                leader("g1").lastIndex());
+        world.run(5000);
+        world.isolated.add("g3");
+
+        assertThatThrownBy(() -> world.await(maps("g1").grow("", topic, 5, List.of(), false)))
+                .hasMessageContaining("g3 does not respond");
+    }
+
+    /** An overtaken command would be an additional entry, and rounds that follow each other would take longer. */
+    @Test
+    void concurrentCreationsOfAllOwnersShareTheirRoundsAndOvertakeNothing() {
+        long startMillis = world.millis();
+        create("g1", "g2", "g3");
+        long singleMillis = world.millis() - startMillis;
+        int lastIndex = leader("g1").lastIndex();
+        List<CompletableFuture<?>> creations = new ArrayList<>();
+        for (int i = 0; i < 64; i++) {
+            for (String owner : GROUPS) {
+                var topic = new CreateTopic(1, owner + "-" + i, 3, Duration.ofDays(1));
+                creations.add(maps(owner).create("", topic, maps(owner).groupsFor(topic.name(), 3), List.of()));
+            }
+        }
+
+        world.run((int) (2 * singleMillis));
+
+        assertThat(creations).allMatch(creation -> creation.isDone() && !creation.isCompletedExceptionally());
+        assertThat(leader("g1").lastIndex() - lastIndex).isEqualTo(2 * creations.size());
+    }
+
+    @Test
+    void reportHasOnlyTheChangesSinceTheCallersVersion() {
+        SimulatedLeader host = leader("g1");
+        List.of("kept", "deleted").forEach(host::create);
+        long known = host.replica.topics.version();
+        host.create("new");
+        host.propose(new DeleteTopic(1, "deleted"));
+
+        ReportedTopics changes = world.await(
+                        host.cluster.report(new Survey(host.uuid, BrokerGroupDirectory.EMPTY, host.term, known, true)))
+                .topics();
+        ReportedTopics forOlderCaller = world.await(
+                        host.cluster.report(new Survey(host.uuid, BrokerGroupDirectory.EMPTY, host.term, known, false)))
+                .topics();
+
+        assertThat(changes.topics()).containsOnlyKeys("new");
+        assertThat(changes.deleted()).containsExactly("deleted");
+        assertThat(forOlderCaller.isComplete()).isTrue();
+        assertThat(forOlderCaller.topics()).containsOnlyKeys("kept", "new");
+    }
+
+    @Test
+    void metadataWaitsOnlyOnceForABrokerGroupThatIsDown() {
+        world.isolated.add("g3");
+        world.await(leader("g1").metadata.describeCluster());
+
+        var next = leader("g1").metadata.describeCluster();
+        world.run(200);
+
+        assertThat(next).isCompleted();
     }
 
     @Test

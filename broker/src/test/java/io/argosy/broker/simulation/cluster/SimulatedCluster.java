@@ -9,6 +9,7 @@ import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.cluster.PartHost;
+import io.argosy.broker.leader.cluster.ReportedTopics;
 import io.argosy.broker.leader.cluster.TopicPreparation;
 import io.argosy.broker.simulation.leader.VirtualTime;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -304,7 +305,7 @@ final class SimulatedCluster {
                             addressed.route(),
                             new MetadataLeader.Confirmation(new ReplicaId(1), 0, 0, List.of()),
                             survey.directory(),
-                            Optional.of(Map.of())));
+                            ReportedTopics.all(Map.of())));
                 }
                 return call(
                         caller,
@@ -313,7 +314,7 @@ final class SimulatedCluster {
                         leader -> fault != PlantedFault.CALLER_NOT_STORED
                                 ? leader.cluster.report(survey).thenApply(alterReport)
                                 : leader.cluster
-                                        .report(new Survey(survey.target(), BrokerGroupDirectory.EMPTY, 0, 0))
+                                        .report(new Survey(survey.target(), BrokerGroupDirectory.EMPTY, 0, 0, false))
                                         .thenApply(report -> new Report(
                                                 report.group(),
                                                 report.confirmation(),

@@ -1,0 +1,108 @@
+package io.argosy.broker.leader.cluster;
+
+import static io.argosy.broker.leader.cluster.PartError.rejectIf;
+import static io.argosy.broker.leader.cluster.PartError.retryIf;
+import static io.argosy.broker.state.command.ChangePart.Action.STORE;
+
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.cluster.PartError.Kind;
+import io.argosy.broker.leader.cluster.PartHost.Response;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.PartitionMapInfo.Operation;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.PartitionMap;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a broker group become the owner of the topics that it has lost, or that a lost broker group of its name owned (ADR 125).
+ * It stores the longest copy of the map with empty partitions of its own, and the {@link PartReconciler} does the rest.
+ */
+record OwnerSuccession(TopicTable topics, PartSurveys surveys, Predecessors predecessors) {
+    private static final Logger log = LoggerFactory.getLogger(OwnerSuccession.class);
+
+    /** Returns the names of the topics to adopt, by UUID. An owner that has lost nothing lacks only topics that it has deleted. */
+    Map<UUID, String> ownerlessTopics(ClusterView view, String own) {
+        Map<UUID, String> names = new TreeMap<>();
+        if (!predecessors.mayHaveLostChanges()) {
+            return names;
+        }
+        for (Peer peer : view.peers()) {
+            peer.topics()
+                    .forEach((name, copy) -> copy.partitionMap().ifPresent(map -> {
+                        if (map.owner().equals(own) && isMissing(name, map)) {
+                            names.put(map.topicUuid(), name);
+                        }
+                    }));
+        }
+        return names;
+    }
+
+    /**
+     * A topic that is still pinned here gets its map back from the reconciler. An internal topic is left to the {@link CopyAdopter},
+     * because its owner may delete its part alone.
+     */
+    private boolean isMissing(String name, PartitionMap map) {
+        return !ResourceNames.isInternalTopic(name)
+                && topics.parts().find(map.topicUuid()).isEmpty()
+                && topics.topic(name).filter(TopicView::pinned).isEmpty();
+    }
+
+    /** Stores the owner's part. The future fails with a {@link PartError} if that is not possible yet. */
+    CompletableFuture<?> adopt(UUID uuid, String name) {
+        return surveys.roundOf(name, TopicSettings.NONE).thenCompose(round -> {
+            // Any broker group can have a longer copy of the map, or another topic of this name.
+            round.requireWholeCluster();
+            if (round.peer(round.own()).isPresent()) {
+                throw new PartError(Kind.UNAVAILABLE, "the former broker group " + round.own() + " is still listed");
+            }
+            PartitionMap map = round.maps()
+                    .filter(copy -> copy.topicUuid().equals(uuid))
+                    .sorted(Comparator.comparingInt(PartitionMap::size).reversed())
+                    .reduce(PartitionMap::mergedWith)
+                    .orElseThrow(PartError::overtaken);
+            retryIf(!isMissing(name, map));
+            round.rivals(map)
+                    .forEach((group, rival) ->
+                            rejectIf(rival.pinned(), "broker group " + group + " has another topic of this name"));
+            return round.inspect(round.listedPeersOf(map), map).thenCompose(parts -> store(round, map, parts));
+        });
+    }
+
+    private CompletableFuture<?> store(PartRound round, PartitionMap map, Map<String, Response> parts) {
+        TopicSettings settings = parts.values().stream()
+                .flatMap(part -> part.settings().stream())
+                .reduce((first, second) -> second.isNewerThan(first) ? second : first)
+                .orElseThrow(() -> new PartError(Kind.UNAVAILABLE, "first upgrade the brokers that have its parts"));
+        // An adoption also takes back the copies of an interrupted pin or unpin, and never ends in a deletion.
+        boolean isInterrupted =
+                map.visibleCount() == 0 || round.rivals(map).keySet().stream().anyMatch(map.groups()::contains);
+        PartitionMap adopted = isInterrupted ? map.withPending(Operation.ADOPT, 0) : map;
+        return round.withSettings(settings)
+                .commit(STORE, idOfOwnCopy(round, map), adopted, PartRound.subscribersOf(parts))
+                .thenRun(
+                        () -> log.info("adopted the partition map of a lost owner topic={} map={}", round.name(), map));
+    }
+
+    /** Returns 0 if there is none. A producer or an operator can create a copy before the adoption. */
+    private int idOfOwnCopy(PartRound round, PartitionMap map) {
+        TopicView copy = topics.topic(round.name()).orElse(null);
+        if (copy == null) {
+            return 0;
+        }
+        int queueCount = map.partitionsOf(round.own()).size();
+        rejectIf(
+                copy.pinned() || copy.type() != TopicType.NORMAL || copy.queueCount() != queueCount,
+                "this broker group has another topic of this name, which is not an unpinned normal topic with "
+                        + queueCount + " queues");
+        return copy.topicId();
+    }
+}
