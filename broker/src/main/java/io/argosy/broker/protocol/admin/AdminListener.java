@@ -40,9 +40,13 @@ public final class AdminListener implements AutoCloseable {
 
     private static final int QUEUED_CALLS_MAX = 64;
 
+    /** For callers that are brokers. Each of them passes on many changes of a Kafka request at a time. */
+    private static final int QUEUED_BROKER_CALLS_MAX = 512;
+
     private final Server server;
     private final BlockingRpcExecutor adminExecutor;
     private final BlockingRpcExecutor userExecutor;
+    private final BlockingRpcExecutor delegatedExecutor;
     private final ServerServiceDefinition adminServiceForClientPort;
     private final DelegatedAdmin delegatedAdmin;
     private final PeerAdminClient leaderAdmin;
@@ -71,7 +75,7 @@ public final class AdminListener implements AutoCloseable {
         ServerBuilder<?> builder = authenticator.serverBuilder(listen, REQUEST_BYTES_MAX);
         authenticator.setPeerRejectionListener(
                 dependencies.authorizer().missingPermissionTracker().auditor()::recordClusterSecretAuthFailure);
-        adminExecutor = new BlockingRpcExecutor("admin", THREADS, QUEUED_CALLS_MAX);
+        adminExecutor = new BlockingRpcExecutor("admin", THREADS, QUEUED_BROKER_CALLS_MAX);
         AuditRecorder changes = new AuditRecorder(dependencies, leaderAdmin, clock);
         AuditEventFormatter formatter =
                 new AuditEventFormatter(dependencies.state().settings());
@@ -89,7 +93,12 @@ public final class AdminListener implements AutoCloseable {
         userExecutor = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
         ServerServiceDefinition audited = ServerInterceptors.intercept(
                 service, new AuditInterceptor(changes, rpcTable, formatter, userExecutor, dependencies));
-        delegatedAdmin = new DelegatedAdminService(dependencies, audited, leaderAdmin);
+        delegatedExecutor = new BlockingRpcExecutor("delegated", THREADS, QUEUED_BROKER_CALLS_MAX);
+        delegatedAdmin = new DelegatedAdminService(
+                dependencies,
+                ServerInterceptors.intercept(
+                        service, new AuditInterceptor(changes, rpcTable, formatter, delegatedExecutor, dependencies)),
+                leaderAdmin);
         adminServiceForClientPort = ServerInterceptors.intercept(
                 audited,
                 new NameRedactor(dependencies.topics()),
@@ -152,6 +161,7 @@ public final class AdminListener implements AutoCloseable {
         GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE);
         adminExecutor.close();
         userExecutor.close();
+        delegatedExecutor.close();
         leaderAdmin.close();
     }
 }

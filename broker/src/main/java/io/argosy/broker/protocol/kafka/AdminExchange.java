@@ -42,7 +42,7 @@ final class AdminExchange {
     private static final int CONCURRENT_RESOURCES = 8;
 
     /** Lets changes share surveys and fsyncs, without filling the queue of an admin service. */
-    private static final int CALLS_PER_BROKER_GROUP_MAX = 32;
+    private static final int CALLS_PER_BROKER_GROUP_MAX = 80;
 
     /** No step starts this close to the deadline, because the admin service can take that long. */
     private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.protocol.kafka.AdminRejection.Kind;
 import io.argosy.broker.protocol.kafka.ResourceBatch.Outcome;
+import io.argosy.broker.state.topic.PartTable;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,8 +34,8 @@ final class TopicChanges {
     private static final Duration DELAY_MIN = Duration.ofMillis(50);
     private static final Duration DELAY_MAX = Duration.ofSeconds(1);
 
-    /** Enough to keep several broker groups busy. {@link AdminExchange} limits the calls to each. */
-    private static final int CONCURRENT_CHANGES = 128;
+    /** More changes would share fences, and overtake each other. {@link AdminExchange} limits the calls to each broker group. */
+    private static final int CONCURRENT_CHANGES = PartTable.FENCES;
 
     /** @param beforeUnconfirmed the topics before the first attempt that may have taken effect, if there was one */
     record Attempt(TopicLookup topics, Optional<TopicLookup> beforeUnconfirmed) {}

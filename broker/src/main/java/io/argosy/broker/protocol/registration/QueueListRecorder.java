@@ -36,6 +36,9 @@ public final class QueueListRecorder {
     /** The stored list must fit into 32 KiB, even with the longest names. */
     private static final int OTHER_HOSTS_MAX = 64;
 
+    private static final int TOPICS_PER_POLL = 100;
+    private static final int POLLS_PER_PASS_MAX = 20;
+
     private final ReplicatedState state;
     private final RouteSource routes;
     private final BooleanSupplier allServeQueueLists;
@@ -44,6 +47,7 @@ public final class QueueListRecorder {
     private final LeadershipView leadership;
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
+    private final AtomicInteger pollCount = new AtomicInteger();
 
     public QueueListRecorder(
             ReplicatedState state,
@@ -75,9 +79,10 @@ public final class QueueListRecorder {
         if (stored != count && (stored > 0 || allServeQueueLists.getAsBoolean())) {
             propose(new SetBrokerNameCount(clock.millis(), count));
         }
-        for (TopicView topic : state.topics()
+        List<TopicView> candidates = state.topics()
                 .topicsMatching(topic -> keepsOtherHosts(topic)
-                        || !topic.queueList().otherHosts().isEmpty())) {
+                        || !topic.queueList().otherHosts().isEmpty());
+        for (TopicView topic : nextShareOf(candidates)) {
             List<QueueList.OtherHost> hosts = keepsOtherHosts(topic) ? otherHosts(topic, own.name()) : List.of();
             var list = StoredQueueList.NONE.withOtherHosts(
                     QueueList.newBuilder().addAllOtherHosts(hosts).build().toByteString());
@@ -86,6 +91,15 @@ public final class QueueListRecorder {
                         clock.millis(), topic.name(), TopicSettings.NONE.withQueueList(Optional.of(list))));
             }
         }
+    }
+
+    /** Looking up a topic's routes is expensive, so many topics are divided among several polls. */
+    private List<TopicView> nextShareOf(List<TopicView> topics) {
+        int shares = Math.min(POLLS_PER_PASS_MAX, 1 + topics.size() / TOPICS_PER_POLL);
+        int share = Math.floorMod(pollCount.getAndIncrement(), shares);
+        return topics.stream()
+                .filter(topic -> topic.topicId() % shares == share)
+                .toList();
     }
 
     private static boolean keepsOtherHosts(TopicView topic) {
