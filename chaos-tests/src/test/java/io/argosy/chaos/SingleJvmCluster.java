@@ -90,7 +90,9 @@ final class SingleJvmCluster extends ProcessCluster {
 
     @Override
     public void restart(int replica) {
-        stopServer(replica);
+        if (servers.containsKey(replica)) {
+            stopServer(replica);
+        }
         launch(replica, BrokerMain.launcher(new FileSystemDisk(), InstantSource.system()));
         await().until(() -> isReady(replica) && TestCluster.isListening(replicaPort(replica)));
     }
