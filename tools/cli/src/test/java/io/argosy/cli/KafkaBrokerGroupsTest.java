@@ -153,6 +153,8 @@ final class KafkaBrokerGroupsTest extends GrowingCluster {
 
         start(2);
         awaitAllLeaders();
+        // A consumer that polls with the metadata of the outage asks for a rebalance. This lookup refreshes it.
+        assertThat(consumer.endOffsets(List.of(new TopicPartition("two", 0)))).hasSize(1);
         sendAndConsume("one", "two");
         assertThat(consumer.groupMetadata().generationId()).isEqualTo(generation);
         run("cluster status").assertOutContains("topic two exists in broker groups g1, g2");
