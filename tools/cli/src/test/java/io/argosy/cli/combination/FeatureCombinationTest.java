@@ -101,7 +101,7 @@ class FeatureCombinationTest {
         verifyScript(
                 Layout.BOTH_REPLICATED,
                 "open a transaction, kill the coordinator's leader, send in a transaction, kill a participant's leader,"
-                        + " stop a participant, commit");
+                        + " stop a participant, commit, dead-letter in one broker group, use the spread topic with Kafka");
     }
 
     @LongRun
@@ -112,6 +112,18 @@ class FeatureCombinationTest {
                 wanted,
                 "send with Kafka, retry a payment, open a transaction, stage an offset, stop the coordinator,"
                         + " send in a transaction, stop a participant, commit, compact, finish the payments");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"REPLICATED_PARTICIPANT", "BOTH_REPLICATED"})
+    void kafkaConsumersContinueThroughOutagesAndSeeSpreadTopicsAndAllDeadLetters(Layout mapped) throws Exception {
+        verifyScript(
+                mapped,
+                "send with Kafka, send to the spread topic with Argosy, dead-letter in one broker group,"
+                        + " stop a participant, use the spread topic with Kafka, dead-letter in one broker group,"
+                        + " restore, dead-letter in one broker group, stop a participant,"
+                        + " use the spread topic with Kafka");
     }
 
     @Test

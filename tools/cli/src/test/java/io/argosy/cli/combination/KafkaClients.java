@@ -21,6 +21,7 @@ import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -106,15 +107,36 @@ final class KafkaClients implements AutoCloseable {
     }
 
     KafkaConsumer<String, String> newConsumer(IsolationLevel level, String rack) {
-        var deserializer = new StringDeserializer();
-        deserializer.configure(Map.of("deserializer.encoding", ISO_8859_1.name()), false);
-        var config = config(
-                Map.of("isolation.level", level.toString(), "fetch.max.wait.ms", 0, "auto.offset.reset", "none"));
-        config.put("client.rack", rack);
-        var consumer = new KafkaConsumer<>(config, deserializer, deserializer);
+        var consumer = newConsumer(level, Map.of("auto.offset.reset", "none", "client.rack", rack));
         consumer.assign(queues.stream().map(this::partition).toList());
         consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
         return consumer;
+    }
+
+    /** Returns a member of a consumer group that reads committed records, and commits only on request. */
+    KafkaConsumer<String, String> newMember(String group, GroupProtocol protocol) {
+        var member = newConsumer(
+                IsolationLevel.READ_COMMITTED,
+                Map.of(
+                        "group.id",
+                        group,
+                        "group.protocol",
+                        protocol.name,
+                        "auto.offset.reset",
+                        "earliest",
+                        "enable.auto.commit",
+                        false));
+        member.subscribe(List.of(topic));
+        return member;
+    }
+
+    private KafkaConsumer<String, String> newConsumer(IsolationLevel level, Map<String, ?> specific) {
+        var deserializer = new StringDeserializer();
+        deserializer.configure(Map.of("deserializer.encoding", ISO_8859_1.name()), false);
+        var config = config(specific);
+        config.put("isolation.level", level.toString());
+        config.put("fetch.max.wait.ms", 0);
+        return new KafkaConsumer<>(config, deserializer, deserializer);
     }
 
     /** Polls until the consumer's position has reached the end. */

@@ -20,6 +20,7 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
     }
 
     private static final Predicate<Scenario> TOPIC_EXISTS = scenario -> !scenario.model.isDeleted;
+    private static final Predicate<Scenario> IS_MAPPED = scenario -> scenario.layout.isMapped();
     private static final Predicate<Scenario> HAS_MESSAGES =
             TOPIC_EXISTS.and(scenario -> !scenario.model.entries.isEmpty());
 
@@ -109,6 +110,21 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     MAY_FILL_STORAGE.and(scenario -> scenario.payments.exists()),
                     (scenario, random) -> scenario.payments.fillStorage(random)),
             new Operation(
+                    "send to the spread topic with Argosy",
+                    3,
+                    IS_MAPPED,
+                    (scenario, random) -> scenario.spread.sendWithArgosy(random)),
+            new Operation(
+                    "use the spread topic with Kafka",
+                    4,
+                    IS_MAPPED,
+                    (scenario, random) -> scenario.spread.useWithKafka(random)),
+            new Operation(
+                    "dead-letter in one broker group",
+                    4,
+                    IS_MAPPED,
+                    (scenario, random) -> scenario.spread.deadLetterOneBrokerGroup(random)),
+            new Operation(
                     "delete the topic",
                     4,
                     HAS_MESSAGES.and(scenario -> !scenario.payments.exists()),
@@ -136,8 +152,8 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     (scenario, random) -> Outages.stopBrokerGroup(scenario, random, scenario.layout.coordinator())),
             new Operation(
                     "stop a participant",
-                    2,
-                    TOPIC_EXISTS.and(scenario -> scenario.layout.isMapped()),
+                    1,
+                    TOPIC_EXISTS.and(IS_MAPPED),
                     (scenario, random) ->
                             Outages.stopBrokerGroup(scenario, random, pick(random, scenario.layout.participants()))),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),

@@ -3,15 +3,12 @@ package io.argosy.cli.combination;
 import static io.argosy.cli.combination.Scenario.pick;
 import static org.apache.kafka.common.IsolationLevel.READ_COMMITTED;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.argosy.cli.TestClusters;
 import io.argosy.cli.combination.TopicModel.Entry;
-import io.argosy.client.ArgosyClient;
-import io.argosy.client.ArgosyException;
 import io.argosy.embedded.topology.InJvmRunner;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /** The {@link Operation}s in which a leader, or a whole broker group, crashes and returns. Kafka and Argosy clients keep running. */
@@ -33,6 +30,16 @@ final class Outages {
 
     /** While one broker group is down, the partitions of the others must accept and deliver records. */
     static String stopBrokerGroup(Scenario scenario, RandomGenerator random, String group) throws Exception {
+        return stopBrokerGroup(scenario, random, group, (kafka, healthyQueues) -> {});
+    }
+
+    /** @param furtherCheck gets new clients, which have no metadata from before the outage, and the healthy queues */
+    private static String stopBrokerGroup(
+            Scenario scenario,
+            RandomGenerator random,
+            String group,
+            BiConsumer<KafkaClients, List<Integer>> furtherCheck)
+            throws Exception {
         InJvmRunner runner = scenario.site.runner();
         List<Integer> healthyQueues = scenario.model.queues.stream()
                 .filter(queue -> !scenario.layout.groupOf(queue).equals(group))
@@ -41,49 +48,38 @@ final class Outages {
         runner.killGroup(group);
         String sent = "";
         if (!healthyQueues.isEmpty()) {
-            sent = sendAndRead(scenario, random, healthyQueues);
+            try (var kafka = new KafkaClients(runner.kafkaBootstrapServers(), scenario.topic, healthyQueues)) {
+                sent = send(scenario, random, kafka, pick(random, healthyQueues));
+                healthyQueues.forEach(queue -> assertReads(scenario.model, kafka, queue));
+                furtherCheck.accept(kafka, healthyQueues);
+            }
         }
         runner.restartGroup(group);
         awaitReturn(scenario, group);
         return group + " " + sent;
     }
 
-    /** Uses new clients, which have no metadata from before the outage. */
-    private static String sendAndRead(Scenario scenario, RandomGenerator random, List<Integer> healthyQueues)
+    private static String send(Scenario scenario, RandomGenerator random, KafkaClients kafka, int queue)
             throws Exception {
-        TopicModel model = scenario.model;
-        try (var kafka = new KafkaClients(
-                        scenario.site.runner().kafkaBootstrapServers(), scenario.topic, healthyQueues);
-                var producer = kafka.newProducer("none", null)) {
-            List<Entry> batch = ClientOperations.newBatch(
-                    scenario, random, pick(random, healthyQueues), ClientOperations.KAFKA_KEYS);
+        List<Entry> batch = ClientOperations.newBatch(scenario, random, queue, ClientOperations.KAFKA_KEYS);
+        try (var producer = kafka.newProducer("none", null)) {
             kafka.send(producer, batch);
-            for (int queue : healthyQueues) {
-                long start = model.startOffsets[queue];
-                assertThat(kafka.read(queue, start, model.end(queue, READ_COMMITTED), READ_COMMITTED))
-                        .as("queue %d during the outage", queue)
-                        .map(KafkaClients::contentOf)
-                        .isEqualTo(model.readable(queue, start, READ_COMMITTED).stream()
-                                .map(entry -> entry.content)
-                                .toList());
-            }
-            return ClientOperations.describe(batch);
         }
+        return ClientOperations.describe(batch);
     }
 
-    /** Waits until every broker group knows all leaders, because some admin requests are rejected until then. */
+    private static void assertReads(TopicModel model, KafkaClients kafka, int queue) {
+        long start = model.startOffsets[queue];
+        assertThat(kafka.read(queue, start, model.end(queue, READ_COMMITTED), READ_COMMITTED))
+                .as("queue %d during the outage", queue)
+                .map(KafkaClients::contentOf)
+                .isEqualTo(model.readable(queue, start, READ_COMMITTED).stream()
+                        .map(entry -> entry.content)
+                        .toList());
+    }
+
     private static void awaitReturn(Scenario scenario, String returned) throws IOException {
-        InJvmRunner runner = scenario.site.runner();
-        for (String witness : scenario.layout.brokerGroups) {
-            String address = scenario.leader(witness).clientAddress().toString();
-            await().ignoreExceptionsInstanceOf(ArgosyException.class).untilAsserted(() -> {
-                try (ArgosyClient client = TestClusters.client(address)) {
-                    assertThat(client.describeCluster().groups())
-                            .hasSameSizeAs(scenario.layout.brokerGroups)
-                            .allSatisfy(group -> assertThat(group.leaderId()).hasValue(runner.leader(group.name())));
-                }
-            });
-        }
+        scenario.awaitLeadersKnown();
         scenario.reconnectRocketMq(returned);
     }
 }

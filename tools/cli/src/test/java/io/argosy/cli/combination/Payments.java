@@ -10,7 +10,6 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessagingServiceGrpc.MessagingServiceBlockingStub;
 import io.argosy.proto.v2.ReceiveMessageRequest;
@@ -314,15 +313,7 @@ final class Payments {
     }
 
     private void deadLetter(Message message) {
-        var request = ForwardMessageToDeadLetterQueueRequest.newBuilder()
-                .setGroup(resource(workers))
-                .setTopic(resource(topic))
-                .setMessageId(message.getSystemProperties().getMessageId())
-                .setReceiptHandle(message.getSystemProperties().getReceiptHandle());
-        assertThat(grpc().forwardMessageToDeadLetterQueue(request.build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        scenario.rocketMq("g1").deadLetter(topic, workers, message);
         deadLetterCount++;
     }
 }

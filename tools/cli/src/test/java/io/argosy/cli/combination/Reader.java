@@ -29,6 +29,8 @@ record Reader(String name, Check check) {
                     (scenario, random) -> ClientReaders.listOffsets(scenario, random, READ_UNCOMMITTED)),
             new Reader("journal", ClientReaders::fetchJournal),
             new Reader("payments", (scenario, random) -> scenario.payments.verify()),
+            new Reader("Kafka clients of the spread topic", (scenario, random) -> scenario.spread.verifyPartitions()),
+            new Reader("Kafka consumer of all dead letters", (scenario, random) -> scenario.spread.verifyDeadLetters()),
             ofTopic("Argosy pull consumer", ClientReaders::pullWithArgosy),
             ofTopic("Kafka consumer on a follower", FollowerReaders::fetch),
             ofTopic("Argosy pull consumer on a follower", FollowerReaders::pull),

@@ -10,6 +10,7 @@ import io.argosy.cli.combination.TopicModel.Entry;
 import io.argosy.cli.combination.TopicModel.Row;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
@@ -28,6 +29,7 @@ import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,26 +106,47 @@ final class RocketMqConnections implements AutoCloseable {
 
     /** Receives and acknowledges the messages that are available now. */
     List<Row> receiveWithGrpc(String group) {
-        var request =
-                ReceiveMessageRequest.newBuilder().setGroup(resource(group)).setBatchSize(32);
-        request.getMessageQueueBuilder().setTopic(resource(topic)).setId(-1);
-        request.getInvisibleDurationBuilder().setSeconds(600);
-        request.getLongPollingTimeoutBuilder().setNanos(1_000_000);
         var ack = AckMessageRequest.newBuilder().setGroup(resource(group)).setTopic(resource(topic));
         List<Row> rows = new ArrayList<>();
-        grpc().receiveMessage(request.build()).forEachRemaining(response -> {
-            if (response.hasMessage()) {
-                var system = response.getMessage().getSystemProperties();
-                ack.addEntriesBuilder().setMessageId(system.getMessageId()).setReceiptHandle(system.getReceiptHandle());
-                rows.add(rowOf(queues.get(system.getQueueId()), system.getQueueOffset(), response.getMessage()));
-            } else if (response.hasStatus()) {
-                assertThat(response.getStatus().getCode()).as("%s", response).isIn(Code.OK, Code.MESSAGE_NOT_FOUND);
-            }
-        });
+        for (Message message : lease(topic, group, Duration.ofMinutes(10))) {
+            var system = message.getSystemProperties();
+            ack.addEntriesBuilder().setMessageId(system.getMessageId()).setReceiptHandle(system.getReceiptHandle());
+            rows.add(rowOf(queues.get(system.getQueueId()), system.getQueueOffset(), message));
+        }
         if (!rows.isEmpty()) {
             assertThat(grpc().ackMessage(ack.build()).getStatus().getCode()).isEqualTo(Code.OK);
         }
         return rows;
+    }
+
+    /** Receives the messages of any topic that are available now. */
+    List<Message> lease(String name, String group, Duration invisibleDuration) {
+        var request =
+                ReceiveMessageRequest.newBuilder().setGroup(resource(group)).setBatchSize(32);
+        request.getMessageQueueBuilder().setTopic(resource(name)).setId(-1);
+        request.getInvisibleDurationBuilder().setSeconds(invisibleDuration.toSeconds());
+        request.getLongPollingTimeoutBuilder().setNanos(1_000_000);
+        List<Message> messages = new ArrayList<>();
+        grpc().receiveMessage(request.build()).forEachRemaining(response -> {
+            if (response.hasMessage()) {
+                messages.add(response.getMessage());
+            } else if (response.hasStatus()) {
+                assertThat(response.getStatus().getCode()).as("%s", response).isIn(Code.OK, Code.MESSAGE_NOT_FOUND);
+            }
+        });
+        return messages;
+    }
+
+    void deadLetter(String name, String group, Message message) {
+        var request = ForwardMessageToDeadLetterQueueRequest.newBuilder()
+                .setGroup(resource(group))
+                .setTopic(resource(name))
+                .setMessageId(message.getSystemProperties().getMessageId())
+                .setReceiptHandle(message.getSystemProperties().getReceiptHandle());
+        assertThat(grpc().forwardMessageToDeadLetterQueue(request.build())
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.OK);
     }
 
     static Row rowOf(int queue, long offset, Message message) {

@@ -1,6 +1,7 @@
 package io.argosy.cli.combination;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
@@ -54,6 +55,7 @@ final class Scenario implements AutoCloseable {
     final TopicModel journal;
 
     final Payments payments;
+    final SpreadTopic spread;
 
     KafkaClients journalClients;
     KafkaClients kafka;
@@ -79,6 +81,7 @@ final class Scenario implements AutoCloseable {
         this.kafkaGroup = topic + "-kafka";
         this.pullGroup = topic + "-pull";
         this.payments = new Payments(this);
+        this.spread = new SpreadTopic(this);
         connect();
         var request = CreateTopicRequest.newBuilder()
                 .setName(topic)
@@ -190,9 +193,13 @@ final class Scenario implements AutoCloseable {
     }
 
     void awaitRoute() {
+        awaitRoute(topic, model.queues.size());
+    }
+
+    void awaitRoute(String name, int queueCount) {
         await().ignoreException(ArgosyException.Refused.class).until(() -> {
             try (ArgosyClient withoutCachedRoutes = site.client()) {
-                return withoutCachedRoutes.queues(topic).size() == model.queues.size();
+                return withoutCachedRoutes.queues(name).size() == queueCount;
             }
         });
     }
@@ -228,6 +235,23 @@ final class Scenario implements AutoCloseable {
 
     Site.Id leaderId(String group) {
         return new Site.Id(group, site.runner().leader(group));
+    }
+
+    /** Waits until every broker group knows all leaders. Until then, a change of a mapped topic can fail or stay unfinished. */
+    void awaitLeadersKnown() {
+        for (String witness : layout.brokerGroups) {
+            String address = leader(witness).clientAddress().toString();
+            await().pollDelay(Duration.ZERO)
+                    .ignoreExceptionsInstanceOf(ArgosyException.class)
+                    .untilAsserted(() -> {
+                        try (ArgosyClient client = TestClusters.client(address)) {
+                            assertThat(client.describeCluster().groups())
+                                    .hasSameSizeAs(layout.brokerGroups)
+                                    .allSatisfy(group -> assertThat(group.leaderId())
+                                            .hasValue(leaderId(group.name()).replica()));
+                        }
+                    });
+        }
     }
 
     /** Waits until all replicas of a broker group have applied an entry. */
@@ -326,6 +350,7 @@ final class Scenario implements AutoCloseable {
             }
             deletePermanently(layout.coordinator(), journalTopic());
             payments.deleteTopics();
+            spread.deleteTopics();
             if (isBackupEnabled()) {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);
                 layout.brokerGroups.forEach(group -> admin(group, stub -> stub.changeBackup(request.build())));
