@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.offsetcopy.CopiedOffset;
+import io.argosy.broker.state.offsetcopy.CopyOrigin;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange;
+import io.argosy.broker.state.offsetcopy.UpdateOffsetCopy;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -17,6 +22,8 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.TokenIssuer;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /** The data that level 23 has added, for {@link GoldenWriter}: an issuer that assumes verified addresses, the deletion of an
  * acknowledged message behind an unread one, an offset reset before such a gap, and a deletion that lists its gaps. */
@@ -31,10 +38,17 @@ final class GoldenLevel23Features {
     private static final String TOPIC = "retried";
     private static final String CUT_TOPIC = "cut-with-a-gap";
     private static final String GROUP = "retriers";
+    private static final UUID COPIED_HOST = new UUID(9, 9);
+    private static final CopiedOffset.Key COPIED_PARTITION = new CopiedOffset.Key(new UUID(9, 1), 2);
+    private static final CopiedOffset COPIED = new CopiedOffset(
+            "remote",
+            Optional.of(new CommittedOffset(5, "confirmed", 1)),
+            Optional.of(new CopiedOffset.Pending(new CommittedOffset(8, "pending"), "shop", "127.0.0.1:1")));
 
     private GoldenLevel23Features() {}
 
     static void writeSampleData(GoldenWriter writer, LocalCluster cluster) throws Exception {
+        copyOffsets(writer, cluster);
         int topicId = createTopicWithThreeMessages(writer, cluster, TOPIC);
         var queue = new GroupQueueKey(GROUP, topicId, 0);
         writer.commit(new UpdateConsumerProgress(
@@ -61,6 +75,30 @@ final class GoldenLevel23Features {
                 writer, cluster.broker(cluster.awaitLeader()).leader().state());
     }
 
+    private static void copyOffsets(GoldenWriter writer, LocalCluster cluster) throws Exception {
+        Broker leader = cluster.broker(cluster.awaitLeader());
+        long epoch = leader.leader().state().consumerGroups().coordinatorEpoch();
+        writer.commit(new UpdateOffsetCopy(
+                GoldenWriter.now(),
+                leader.node().status().term(),
+                epoch,
+                COPIED_HOST,
+                List.of(
+                        new OffsetCopyChange.Begin(new CopyOrigin("g9", 0, epoch, 0)),
+                        new OffsetCopyChange.Loaded(),
+                        new OffsetCopyChange.Confirm(
+                                GROUP,
+                                COPIED_PARTITION,
+                                COPIED.topic(),
+                                COPIED.confirmed().orElseThrow()),
+                        new OffsetCopyChange.Mark(GROUP),
+                        new OffsetCopyChange.Defer(
+                                GROUP,
+                                COPIED_PARTITION,
+                                COPIED.topic(),
+                                COPIED.pending().orElseThrow()))));
+    }
+
     private static int createTopicWithThreeMessages(GoldenWriter writer, LocalCluster cluster, String topic)
             throws Exception {
         writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.LONG_RETENTION));
@@ -84,6 +122,8 @@ final class GoldenLevel23Features {
                 state.settings().current().orElseThrow().content());
 
         assertThat(state.features().current()).isEqualTo(23);
+        assertThat(state.offsetCopies().offset(COPIED_HOST, GROUP, COPIED_PARTITION))
+                .contains(COPIED);
         assertThat(settings.getTokenIssuersList()).contains(ISSUER);
         assertThat(state.queues().minOffset(idOf(state, TOPIC), 0)).isZero();
         assertThat(state.queues().contiguousStart(idOf(state, TOPIC), 0)).isEqualTo(2);

@@ -113,7 +113,8 @@ final class KafkaPermissionsTest {
                     new Target("bob%t", Uuid.ZERO_UUID, "bob%g", true),
                     new Target("%DLQ%bob%g", Uuid.ZERO_UUID, "bob%g", false),
                     new Target("bob%t", Uuid.ZERO_UUID, "alice%g", false),
-                    new Target("bob%t", Uuid.ZERO_UUID, "alice%g", true));
+                    new Target("bob%t", Uuid.ZERO_UUID, "alice%g", true),
+                    new Target("bob%t", foreign, "alice%g", false));
             Map<ApiMessageType, List<String>> before = callAll(alice, targets, LongRun.ENABLED);
 
             assertThat(KafkaFrameFuzzer.createTopic(bob, "bob%t")).isEqualTo(foreign);

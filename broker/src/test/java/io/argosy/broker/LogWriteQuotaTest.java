@@ -254,7 +254,11 @@ final class LogWriteQuotaTest {
             ApiMessageType api = ApiMessageType.fromApiKey(range.apiKey());
             // A second member would wait for the first, and later versions of a join only return a member ID.
             boolean joins = api == ApiMessageType.JOIN_GROUP;
-            int version = joins ? 3 : range.maxVersion();
+            int version = switch (api) {
+                case JOIN_GROUP -> 3;
+                case OFFSET_COMMIT -> 9; // The last version with topic names.
+                default -> range.maxVersion();
+            };
             requests.put("kafka/" + api.name(), () -> {
                 var target = new KafkaPermissionsTest.Target(
                         "swept", Uuid.ZERO_UUID, "kafka" + (joins ? logBytes() : 0), false);

@@ -64,10 +64,24 @@ public interface GroupCoordinatorApi {
      * Stores offsets, and returns the errors of the queues that were left out. A caller with {@link #NO_GENERATION} can
      * commit while the consumer group has no members.
      */
+    default void commit(
+            CallContext context,
+            Membership membership,
+            Map<PartitionName, CommittedOffset> offsets,
+            GroupCompletion<Map<PartitionName, BrokerError>> completion) {
+        commit(context, membership, offsets, Map.of(), completion);
+    }
+
+    /**
+     * Commits the offsets of topics that the caller knows by their unique IDs.
+     *
+     * @param topicUuids by name. The queues of a topic that is deleted, or has another ID, get {@code PRECONDITION_FAILED}
+     */
     void commit(
             CallContext context,
             Membership membership,
             Map<PartitionName, CommittedOffset> offsets,
+            Map<String, UUID> topicUuids,
             GroupCompletion<Map<PartitionName, BrokerError>> completion);
 
     /**
@@ -88,6 +102,15 @@ public interface GroupCoordinatorApi {
      * @return a future that is empty if this replica is not the coordinator
      */
     CompletableFuture<Optional<Map<String, GroupGeneration>>> inspect(Optional<Set<String>> names);
+
+    /**
+     * Returns which of the consumer groups exist in the broker groups that are down, according to the coordinator's offset copy. Checks
+     * no permission.
+     *
+     * @return a future of the names by broker group. It omits a broker group without a usable copy, and is empty if this replica is not
+     *     the coordinator
+     */
+    CompletableFuture<Map<String, Set<String>>> inspectOffsetCopies(Set<String> names);
 
     /**
      * The names of a member.

@@ -11,6 +11,7 @@ import io.argosy.broker.state.group.ConsumerMetadataTable;
 import io.argosy.broker.state.group.DeletionCounts;
 import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.LocalHistory;
+import io.argosy.broker.state.offsetcopy.OffsetCopyTable;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
@@ -43,6 +44,7 @@ public record ReplicatedState(
         PendingMessageTable pending,
         ClusterSettingsApplier settings,
         DirectoryTable directory,
+        OffsetCopyTable offsetCopies,
         AuditLog auditLog,
         ConsumerMetadataTable consumers,
         BackupTable backup,
@@ -103,7 +105,11 @@ public record ReplicatedState(
         BackupTable backup = new BackupTable(store, features);
         queues.onTrim(backup::onLogTrimmed);
         var transactions = new ProducerTransactionTable(store, queues, progress);
-        directory.setCoordinatorListener(transactions::abortAndForgetAll);
+        var offsetCopies = new OffsetCopyTable(store, directory::ownCoordinatorEpoch);
+        directory.setCoordinatorListener((logIndex, entryTimeMillis) -> {
+            transactions.abortAndForgetAll(logIndex, entryTimeMillis);
+            offsetCopies.clear();
+        });
         directory.setClaimListener(logIndex -> {
             if (features.isOn(Feature.COORDINATOR_FENCING)) {
                 transactions.branches().fence(logIndex);
@@ -130,6 +136,7 @@ public record ReplicatedState(
                         pendingTable,
                         settings,
                         directory,
+                        offsetCopies,
                         changes,
                         consumers,
                         backup,
@@ -147,6 +154,7 @@ public record ReplicatedState(
                 pendingTable,
                 settings,
                 directory,
+                offsetCopies,
                 changes,
                 consumers,
                 backup,

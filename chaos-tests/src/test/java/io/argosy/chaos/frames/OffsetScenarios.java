@@ -15,6 +15,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** OffsetCommit and OffsetFetch in consumer groups without members. */
 final class OffsetScenarios {
 
+    /** The first version of OffsetCommit with topic IDs. */
+    private static final int WITH_IDS = 10;
+
     private OffsetScenarios() {}
 
     static void versions(Scenario s) {
@@ -47,6 +50,24 @@ final class OffsetScenarios {
         roundTrip.accept("negative", offset(-1));
         s.given(commit(group, topic, offset(3), offset(2)));
         s.ask("repeated partition, read", committed(group, topic));
+    }
+
+    static void topicIds(Scenario s) {
+        Topic topic = s.topic(batch("a", "b", "c"));
+        String group = s.group();
+        s.observe("OFFSET_COMMIT v10", s.call(commit(group, topic, offset(2)), WITH_IDS));
+        s.ask("read", committed(group, topic));
+        s.observe(
+                "unknown partition",
+                s.call(commit(group, topic, offset(0).setPartitionIndex(UNKNOWN_PARTITION), offset(1)), WITH_IDS));
+        s.observe("zero ID", s.errors(s.call(commit(group, s.unknownTopic(), offset(0)), WITH_IDS)));
+        s.delete(topic);
+        s.observe("deleted topic", s.call(commit(group, topic, offset(3)), WITH_IDS));
+        Topic successor = s.createTopic(topic.name());
+        s.observe("earlier topic of the name", s.call(commit(group, topic, offset(3)), WITH_IDS));
+        s.ask("earlier topic of the name, read", committed(group, successor));
+        s.observe("later topic of the name", s.call(commit(group, successor, offset(0)), WITH_IDS));
+        s.ask("later topic of the name, read", committed(group, successor));
     }
 
     static void unknownNames(Scenario s) {

@@ -159,8 +159,10 @@ final class Requests {
     static OffsetCommitRequestData commit(String group, Topic topic, OffsetCommitRequestPartition... partitions) {
         return new OffsetCommitRequestData()
                 .setGroupId(group)
-                .setTopics(List.of(
-                        new OffsetCommitRequestTopic().setName(topic.name()).setPartitions(List.of(partitions))));
+                .setTopics(List.of(new OffsetCommitRequestTopic()
+                        .setName(topic.name())
+                        .setTopicId(topic.id())
+                        .setPartitions(List.of(partitions))));
     }
 
     static OffsetCommitRequestPartition offset(long offset) {

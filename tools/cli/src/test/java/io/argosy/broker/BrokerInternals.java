@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
@@ -14,6 +15,10 @@ public final class BrokerInternals {
 
     public static ReplicatedState stateOf(Broker broker) {
         return broker.leader().state();
+    }
+
+    public static BrokerGroupCluster brokerGroupsOf(Broker broker) {
+        return broker.leader().brokerGroups().orElseThrow();
     }
 
     /** Proposes a command on the leader, and waits until it is applied. */

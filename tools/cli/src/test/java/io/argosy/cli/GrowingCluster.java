@@ -43,7 +43,7 @@ abstract class GrowingCluster {
     void start(@TempDir Path temporary) throws Exception {
         directory = temporary;
         secretFile = StandaloneNameServer.secretFile(directory);
-        Topology topology = Topology.ofReplicas(1, 1, 1, 1, 1, 1);
+        Topology topology = withSettings(Topology.ofReplicas(1, 1, 1, 1, 1, 1));
         for (String group : topology.groupNames()) {
             topology = topology.withGroupSetting(
                     group, "dataDir", directory.resolve(group).toString());
@@ -75,6 +75,10 @@ abstract class GrowingCluster {
 
     final String nameServerAddress() {
         return runner.endpoints();
+    }
+
+    Topology withSettings(Topology topology) {
+        return topology;
     }
 
     BrokerConfig.Raft raftConfig() {

@@ -5,9 +5,12 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.broker.state.offsetcopy.HostedOffsets;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.wire.access.AuthenticationResult;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +48,9 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
         LOOK_UP,
         LOOK_UP_ALL,
         /** Replaces the host's copy of the members that subscribe to its topics. */
-        SET_MEMBERS;
+        SET_MEMBERS,
+        /** Reads the page of the offset copy that follows the consumer group's name. Needs feature level 23. */
+        COPY;
 
         public boolean isLookup() {
             return this == LOOK_UP || this == LOOK_UP_ALL;
@@ -55,6 +60,7 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
     /**
      * @param queues the host translates these partitions with its own map. Their offsets matter only in COMMIT and STAGE
      * @param join for STAGE, the join of the transaction, with its begin index if it is open
+     * @param topicUuids for COMMIT, the UUIDs that topics must have. A host below feature level 23 may ignore them
      */
     public record Operation(
             Kind kind,
@@ -62,7 +68,8 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
             String group,
             Map<PartitionName, CommittedOffset> queues,
             GroupGeneration members,
-            Optional<BranchCommand> join) {
+            Optional<BranchCommand> join,
+            Map<String, UUID> topicUuids) {
 
         public Operation(
                 Kind kind,
@@ -70,7 +77,16 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
                 String group,
                 Map<PartitionName, CommittedOffset> queues,
                 GroupGeneration members) {
-            this(kind, caller, group, queues, members, Optional.empty());
+            this(kind, caller, group, queues, members, Optional.empty(), Map.of());
+        }
+
+        /** Returns this operation for some of its queues. */
+        public Operation withQueues(Map<PartitionName, CommittedOffset> part) {
+            Map<String, UUID> partUuids = new HashMap<>();
+            for (PartitionName queue : part.keySet()) {
+                partUuids.computeIfAbsent(queue.topic(), topicUuids::get);
+            }
+            return new Operation(kind, caller, group, part, members, join, partUuids);
         }
 
         /** Returns a result in which each queue has the error. */
@@ -94,19 +110,48 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
     }
 
     /**
+     * Consecutive consumer groups of a host.
+     *
+     * @param groups sorted by name
+     * @param more whether others follow
+     */
+    public record OffsetPage(List<HostedOffsets> groups, boolean more) {
+
+        /** Returns the name after which the next page begins; empty for the last page. */
+        public Optional<String> lastBeforeNext() {
+            return more ? Optional.of(groups.get(groups.size() - 1).group()) : Optional.empty();
+        }
+    }
+
+    /**
      * @param errors in a lookup, one queue stands for its whole topic
      * @param rejection the error of the whole operation
      * @param conflict explains that the consumer group reads a topic with another protocol
      * @param unstable in a lookup, the partitions for which an open transaction has staged an offset
+     * @param page the response to COPY
      */
     public record Result(
             Map<PartitionName, CommittedOffset> offsets,
             Map<PartitionName, BrokerError> errors,
             Optional<BrokerError> rejection,
             Optional<String> conflict,
-            Set<PartitionName> unstable) {
+            Set<PartitionName> unstable,
+            Optional<OffsetPage> page) {
 
         public static final Result EMPTY = of(Map.of(), Map.of());
+
+        public Result(
+                Map<PartitionName, CommittedOffset> offsets,
+                Map<PartitionName, BrokerError> errors,
+                Optional<BrokerError> rejection,
+                Optional<String> conflict,
+                Set<PartitionName> unstable) {
+            this(offsets, errors, rejection, conflict, unstable, Optional.empty());
+        }
+
+        public static Result of(OffsetPage page) {
+            return new Result(Map.of(), Map.of(), Optional.empty(), Optional.empty(), Set.of(), Optional.of(page));
+        }
 
         public static Result of(Map<PartitionName, CommittedOffset> offsets, Map<PartitionName, BrokerError> errors) {
             return new Result(offsets, errors, Optional.empty(), Optional.empty(), Set.of());
@@ -114,6 +159,27 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
 
         public static Result rejected(BrokerError error) {
             return new Result(Map.of(), Map.of(), Optional.of(error), Optional.empty(), Set.of());
+        }
+
+        public static Result ofConflict(String explanation) {
+            return new Result(Map.of(), Map.of(), Optional.empty(), Optional.of(explanation), Set.of());
+        }
+
+        /** Throws the error of the whole operation, if there is one. */
+        public void throwIfRejected() {
+            if (rejection.isPresent()) {
+                throw rejection.get();
+            }
+        }
+
+        /** Returns the offsets that the host has stored, if this is the result of the commit. */
+        public Map<PartitionName, CommittedOffset> acceptedOf(Operation commit) {
+            if (rejection.isPresent() || conflict.isPresent()) {
+                return Map.of();
+            }
+            Map<PartitionName, CommittedOffset> accepted = new LinkedHashMap<>(commit.queues);
+            accepted.keySet().removeAll(errors.keySet());
+            return accepted;
         }
     }
 }

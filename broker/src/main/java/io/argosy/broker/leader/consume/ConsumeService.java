@@ -163,7 +163,8 @@ public final class ConsumeService implements AutoCloseable {
                 state.transactions(),
                 state.features(),
                 collaborators.cluster);
-        kafka = new GroupCoordinator(progress, groupOffsets, members, groups, collaborators.clients);
+        kafka = new GroupCoordinator(
+                progress, groupOffsets, members, groups, collaborators.clients, state.offsetCopies());
 
         shared = new ConsumeContext(
                 dependencies,

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
+import io.argosy.broker.leader.cluster.ForwardedBatch.OffsetPage;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
@@ -18,6 +19,10 @@ import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.broker.state.offsetcopy.HostedOffsets;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Replace;
+import io.argosy.broker.state.offsetcopy.UpdateOffsetCopy;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.broker.state.transaction.BranchOutcome;
 import io.argosy.broker.state.transaction.TransactionOutcome;
@@ -139,6 +144,7 @@ final class BrokerGroupRpcCodec {
                             .join()
                             .map(join -> ByteString.copyFrom(join.encode()))
                             .orElse(ByteString.EMPTY))
+                    .putAllTopicUuids(mapValues(operation.topicUuids(), UUID::toString))
                     .addAllQueues(encodeOffsets(operation.queues()));
         }
         return request.build();
@@ -154,8 +160,15 @@ final class BrokerGroupRpcCodec {
             result.rejection().ifPresent(error -> encoded.setRejection(encodeError(error)));
             result.unstable().forEach(queue -> encoded.addUnstable(encodeQueue(queue)));
             result.conflict().ifPresent(encoded::setConflict);
+            result.page().ifPresent(page -> encoded.setPage(encodePage(page)).setMorePages(page.more()));
         }
         return response.build();
+    }
+
+    private static ByteString encodePage(OffsetPage page) {
+        List<OffsetCopyChange> groups =
+                page.groups().stream().<OffsetCopyChange>map(Replace::new).toList();
+        return ByteString.copyFrom(new UpdateOffsetCopy(0, 0, 0, new UUID(0, 0), groups).encode());
     }
 
     private static List<ForwardedQueue> encodeOffsets(Map<PartitionName, CommittedOffset> offsets) {
@@ -279,8 +292,19 @@ final class BrokerGroupRpcCodec {
                         byQueue(result.getErrorsList(), queue -> decodeError(queue.getError())),
                         result.hasRejection() ? Optional.of(decodeError(result.getRejection())) : Optional.empty(),
                         Optional.of(result.getConflict()).filter(text -> !text.isEmpty()),
-                        byQueue(result.getUnstableList(), queue -> queue).keySet()))
+                        byQueue(result.getUnstableList(), queue -> queue).keySet(),
+                        decodePage(result)))
                 .toList();
+    }
+
+    private static Optional<OffsetPage> decodePage(ForwardOffsetsResponse.Result result) {
+        if (result.getPage().isEmpty()) {
+            return Optional.empty();
+        }
+        List<HostedOffsets> groups = UpdateOffsetCopy.decode(result.getPage().asReadOnlyByteBuffer()).changes().stream()
+                .map(change -> ((Replace) change).report())
+                .toList();
+        return Optional.of(new OffsetPage(groups, result.getMorePages()));
     }
 
     private static Operation decodeOperation(ForwardOffsetsRequest.Operation operation) {
@@ -293,7 +317,14 @@ final class BrokerGroupRpcCodec {
                 group.generation(),
                 Optional.of(operation.getBranch())
                         .filter(bytes -> !bytes.isEmpty())
-                        .map(bytes -> BranchCommand.decode(bytes.asReadOnlyByteBuffer())));
+                        .map(bytes -> BranchCommand.decode(bytes.asReadOnlyByteBuffer())),
+                mapValues(operation.getTopicUuidsMap(), UUID::fromString));
+    }
+
+    private static <A, B> Map<String, B> mapValues(Map<String, A> values, Function<A, B> convert) {
+        Map<String, B> converted = new HashMap<>();
+        values.forEach((name, value) -> converted.put(name, convert.apply(value)));
+        return converted;
     }
 
     private static Map<PartitionName, CommittedOffset> decodeOffsets(List<ForwardedQueue> queues) {

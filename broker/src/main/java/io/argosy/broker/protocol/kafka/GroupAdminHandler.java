@@ -102,18 +102,38 @@ record GroupAdminHandler(AdminExchange exchange) {
                             && ResourceNames.kafkaGroupNameError(name).isEmpty())
                     .collect(Collectors.toCollection(TreeSet::new)));
             Consumer<String> add = name -> groups.putIfAbsent(name, GroupGeneration.NONE);
-            // As in Kafka, a list lacks the consumer groups of unavailable brokers.
-            var lookups = otherBrokerGroups(cluster).stream()
-                    .filter(other -> responds(other, cluster) || names.isPresent())
-                    .map(other -> missing.isPresent()
-                            ? forEachNamedGroupIn(other, missing.get(), add)
-                            : forEachGroupIn(other, "", add));
-            return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+            return missing.map(wanted -> forEachNamedGroup(cluster, wanted, add))
+                    .orElseGet(() -> forEachGroup(cluster, add))
                     .thenApply(done -> {
                         groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
                         return Optional.of(groups);
                     });
         });
+    }
+
+    /** As in Kafka, a list lacks the consumer groups of unavailable brokers. */
+    private CompletableFuture<Void> forEachGroup(Cluster cluster, Consumer<String> action) {
+        return CompletableFuture.allOf(otherBrokerGroups(cluster).stream()
+                .filter(other -> responds(other, cluster))
+                .map(other -> forEachGroupIn(other, "", action))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletableFuture<Void> forEachNamedGroup(
+            Cluster cluster, NavigableSet<String> names, Consumer<String> action) {
+        return withOffsetCopies(names, copies -> {
+            copies.values().forEach(copied -> copied.forEach(action));
+            return CompletableFuture.allOf(otherBrokerGroups(cluster).stream()
+                    .filter(other -> !copies.containsKey(other.name()))
+                    .map(other -> forEachNamedGroupIn(other, names, action))
+                    .toArray(CompletableFuture<?>[]::new));
+        });
+    }
+
+    /** Finds out which of the consumer groups exist in the broker groups that are down, as far as the coordinator has copied them. */
+    private <V> CompletableFuture<V> withOffsetCopies(
+            Set<String> names, Function<Map<String, Set<String>>, CompletableFuture<V>> next) {
+        return exchange.after(exchange.services.api().groups().inspectOffsetCopies(names), next);
     }
 
     /** The name servers can lack a new broker group, and the cluster's description one that is down. */
@@ -255,7 +275,15 @@ record GroupAdminHandler(AdminExchange exchange) {
         if (!group.members().isEmpty()) {
             throw hasMembers(name);
         }
-        List<BrokerGroup> others = otherBrokerGroups(cluster);
+        return withOffsetCopies(Set.of(name), copies -> deleteEverywhere(name, cluster, copies));
+    }
+
+    /** Omits the broker groups that are down, if their offset copies show that they do not have the consumer group. */
+    private CompletableFuture<DeleteGroups.Result> deleteEverywhere(
+            String name, Cluster cluster, Map<String, Set<String>> copies) {
+        List<BrokerGroup> others = otherBrokerGroups(cluster).stream()
+                .filter(other -> !Set.of().equals(copies.get(other.name())))
+                .toList();
         if (!others.stream().allMatch(other -> responds(other, cluster))) {
             throw exchange.retriable(
                     "an unavailable broker group may have offsets of consumer group " + name + "; try again");

@@ -100,10 +100,12 @@ public final class KafkaHandlerWiring {
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
         handlers.add(ConsumerGroupHeartbeat.API, new ConsumerGroupHeartbeatHandler(api.groups()));
-        var commits = new OffsetCommitHandler(api.groups(), cluster);
+        var topicIds = new TopicIdResolver(cluster);
+        var commits = new OffsetCommitHandler(api.groups(), cluster, topicIds);
         handlers.add(
                 OffsetCommit.API,
-                PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, commits::commit)));
+                topicIds.before(
+                        PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, commits::commit))));
         handlers.add(
                 OffsetFetch.API,
                 PinningHandler.forOffsetFetch(

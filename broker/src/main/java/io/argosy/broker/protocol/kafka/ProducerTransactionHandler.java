@@ -162,9 +162,9 @@ final class ProducerTransactionHandler {
 
     private static TxnOffsetCommit.Response committed(
             TxnOffsetCommit.Request request, Function<PartitionName, KafkaError> errors) {
-        List<OffsetCommit.ResponseTopic> topics = new ArrayList<>();
+        List<TxnOffsetCommit.ResponseTopic> topics = new ArrayList<>();
         for (TxnOffsetCommit.RequestTopic topic : request.topics()) {
-            topics.add(new OffsetCommit.ResponseTopic(
+            topics.add(new TxnOffsetCommit.ResponseTopic(
                     topic.name(),
                     topic.partitions().stream()
                             .map(TxnOffsetCommit.RequestPartition::partitionIndex)

@@ -27,5 +27,7 @@ final class TxnOffsetCommit {
             @Wire(since = 2, absent = -1) int committedLeaderEpoch,
             @Wire(nullSince = 0) @Nullable String committedMetadata) {}
 
-    record Response(int throttleTimeMs, List<OffsetCommit.ResponseTopic> topics) {}
+    record Response(int throttleTimeMs, List<ResponseTopic> topics) {}
+
+    record ResponseTopic(String name, List<OffsetCommit.ResponsePartition> partitions) {}
 }

@@ -129,7 +129,9 @@ public interface Command {
         /** Sets the storage limit of the broker group. */
         STORAGE_LIMIT(46),
         /** A step of a Kafka transaction that involves several broker groups. */
-        BRANCH(47);
+        BRANCH(47),
+        /** Changes the coordinator's copy of the Kafka consumer offsets in another broker group. */
+        OFFSET_COPY(48);
 
         private static final Kind[] VALUES = values();
 

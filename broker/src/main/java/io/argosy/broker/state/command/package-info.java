@@ -298,6 +298,7 @@
  *
  * DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE and STORAGE_LIMIT are laid out in {@code io.argosy.broker.state.history}.
  * PRODUCER_TRANSACTION and BRANCH are laid out in {@code io.argosy.broker.state.transaction}.
+ * OFFSET_COPY is laid out in {@code io.argosy.broker.state.offsetcopy}.
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP, FORGET_TOPIC and
  * STORE_GENERATION, as well as STORE_MEMBERS, are laid out in {@code io.argosy.broker.state.group}.
  */

@@ -256,6 +256,8 @@ public enum Feature {
     COMBINED_SENDS(23, "single sends of remoting clients share requests to the leader"),
     /** Kafka's first use maps a topic's copies. An older broker would reject the topic, or misread its partition numbers. */
     FIRST_USE_MAPS(23, "Kafka clients use spread topics, and all copies of dead-letter, retry and trace topics"),
+    /** The coordinator copies the offsets of the other broker groups. An older host would not know the request for them. */
+    OFFSET_COPY(23, "Kafka consumers continue on healthy partitions while another broker group is down"),
     /** A file marks the segments that were passed to {@code sendfile}. An older replica would reuse them. */
     ZERO_COPY_FETCHES(23, "large Kafka batches are sent from their files");
 

@@ -41,6 +41,7 @@ public enum KeyRange {
     LOSS_TIMES(Family.META, prefix("loss-time"), 22, "DeletionCounts"),
     CLUSTER_ID(Family.META, key("kafka-cluster-id"), 22, "FeatureLevel"),
     NEW_CLUSTER(Family.META, key("new-cluster"), 22, "FeatureLevel"),
+    OFFSET_COPIES(Family.META, prefix("offset-copy:"), 23, "OffsetCopyRows"),
     PART_FENCES(Family.META, key("part-fences"), 22, "PartTable"),
     DEDUP_LOW_WATERMARK(Family.META, key("recent-ids-floor"), 1, "PublishApplier"),
     RESTORE_POINTS(Family.META, key("restore-points"), 21, "RestorePoints"),

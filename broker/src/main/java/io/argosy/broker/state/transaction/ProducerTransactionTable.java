@@ -123,6 +123,11 @@ public final class ProducerTransactionTable implements CommandApplier, RecordBat
         return transactions.stagedOffsets.isStaged(queue);
     }
 
+    /** Returns the consumer groups for which {@link #hasStagedOffset} holds in any queue. */
+    public Set<String> groupsWithStagedOffsets() {
+        return transactions.stagedOffsets.groups();
+    }
+
     /** Returns the begin indexes of the open transactions that have staged an offset. */
     public Set<Long> transactionsWithOffset(GroupQueueKey queue) {
         return transactions.stagedOffsets.transactionsOf(queue);

@@ -16,8 +16,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
-/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged}, {@link #queuesOf} and {@link #transactionsOf}. */
+/** The consumer offsets of open transactions. The applier thread writes; any thread may call {@link #isStaged}, {@link #groups}, {@link #queuesOf} and {@link #transactionsOf}. */
 final class StagedOffsets {
 
     /** The estimated heap size of an offset without its texts. */
@@ -66,6 +67,10 @@ final class StagedOffsets {
         return transactionsByQueue.keySet().stream()
                 .filter(queue -> queue.group().equals(group))
                 .toList();
+    }
+
+    Set<String> groups() {
+        return transactionsByQueue.keySet().stream().map(GroupQueueKey::group).collect(Collectors.toSet());
     }
 
     Set<Long> transactionsOf(GroupQueueKey queue) {

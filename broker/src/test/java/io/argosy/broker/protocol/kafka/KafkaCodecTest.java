@@ -216,7 +216,8 @@ class KafkaCodecTest {
                     .toRequest(api, decode(api, frame).body());
             assertThat(response.toString())
                     .contains("INVALID_REQUEST")
-                    .doesNotContainPattern("(\\bname|resourceName|groupId|key)=(null)?[,\\]]")
+                    // A topic ID can take the place of a name.
+                    .doesNotContainPattern("(\\bname|resourceName|groupId|key)=(null)?[,\\]](?! topicId=(?!00000000-))")
                     .doesNotContain("ndex=0");
             assertThat(encode(api, version, 1, response)).contains("002a");
             for (int length = 128; length < frame.length; length += 1 + length / 16) {

@@ -10,6 +10,7 @@ import io.argosy.broker.api.GroupCoordinatorApi.JoinResult;
 import io.argosy.broker.api.GroupCoordinatorApi.MemberName;
 import io.argosy.broker.api.GroupCoordinatorApi.Membership;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupCoordinatorApi.PartitionId;
 import io.argosy.broker.api.GroupCoordinatorApi.ReconcileRequest;
 import io.argosy.broker.api.GroupCoordinatorApi.ReconcileResult;
 import io.argosy.broker.api.GroupCoordinatorApi.SyncRequest;
@@ -19,6 +20,8 @@ import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration.Protocol;
 import io.argosy.wire.access.AuthenticationResult;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,12 +30,13 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 
-/** A static member of the consumer group that is named after its topic. Each new instance removes the previous one. */
+/** A static member of a consumer group, by default of the one that is named after its topic. Each new instance removes the previous one. */
 final class SimulatedConsumer {
 
     static final CallContext CALLER =
             new CallContext("c", new AuthenticationResult("shop", ""), "host:1", "", "", "", "", 0, 0);
 
+    final String group;
     final String topic;
     final PartitionName queue;
     SimulatedLeader coordinator;
@@ -43,16 +47,24 @@ final class SimulatedConsumer {
     List<String> namedTopics;
     Membership membership;
 
+    /** The partitions that the heartbeats of the consumer protocol report. */
+    Set<PartitionId> owned = Set.of();
+
     SimulatedConsumer(String topic, SimulatedLeader coordinator) {
+        this(topic, topic, coordinator);
+    }
+
+    SimulatedConsumer(String group, String topic, SimulatedLeader coordinator) {
+        this.group = group;
         this.topic = topic;
         this.queue = new PartitionName(topic, 0);
         this.coordinator = coordinator;
         this.namedTopics = List.of(topic);
-        this.membership = new Membership(topic, new MemberName("", "instance"), -1);
+        this.membership = new Membership(group, new MemberName("", "instance"), -1);
     }
 
     void forgetMembership() {
-        membership = new Membership(topic, new MemberName("", "instance"), -1);
+        membership = new Membership(group, new MemberName("", "instance"), -1);
     }
 
     CompletableFuture<JoinResult> join() {
@@ -62,7 +74,7 @@ final class SimulatedConsumer {
         coordinator.coordinator.join(
                 CALLER,
                 new JoinRequest(
-                        topic, membership.member(), "c", 1_800_000, 30_000, "consumer", List.of(protocol), false, true),
+                        group, membership.member(), "c", 1_800_000, 30_000, "consumer", List.of(protocol), false, true),
                 joined);
         return joined.future;
     }
@@ -74,7 +86,7 @@ final class SimulatedConsumer {
 
     CompletableFuture<SyncResult> joinAndSync() {
         return join().thenCompose(result -> {
-            membership = new Membership(topic, new MemberName(result.memberId(), "instance"), result.generation());
+            membership = new Membership(group, new MemberName(result.memberId(), "instance"), result.generation());
             var synced = new Reply<SyncResult>();
             coordinator.coordinator.sync(
                     CALLER, new SyncRequest(membership, Optional.empty(), Optional.empty(), Map.of()), synced);
@@ -82,33 +94,38 @@ final class SimulatedConsumer {
         });
     }
 
-    /** Sends a heartbeat of the consumer protocol that subscribes by name or by pattern. It reports no partitions. */
+    /** Sends a heartbeat of the consumer protocol that subscribes by name or by pattern. */
     CompletableFuture<ReconcileResult> heartbeat(boolean byPattern) {
         var member = new MemberName(name, "");
         var reply = new Reply<ReconcileResult>();
         coordinator.coordinator.reconcile(
                 CALLER,
                 new ReconcileRequest(
-                        new Membership(topic, member, Math.max(0, membership.generation())),
+                        new Membership(group, member, Math.max(0, membership.generation())),
                         name,
                         Optional.of(30_000),
                         Optional.of(byPattern ? List.of() : namedTopics),
                         Optional.of(byPattern ? topic + ".*" : ""),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(Set.of())),
+                        Optional.of(owned)),
                 reply);
         return reply.future.thenApply(result -> {
-            membership = new Membership(topic, member, result.epoch());
+            membership = new Membership(group, member, result.epoch());
             return result;
         });
     }
 
+    /** Looks up the partitions, or lists all offsets. */
+    CompletableFuture<Offsets> fetch(Optional<? extends Collection<PartitionName>> partitions) {
+        var reply = new Reply<Offsets>();
+        coordinator.coordinator.fetchCommitted(CALLER, group, partitions.map(LinkedHashSet::new), reply);
+        return reply.future;
+    }
+
     /** Returns 0 if there is no offset. */
     CompletableFuture<Long> lookUp(Optional<Set<PartitionName>> queues) {
-        var reply = new Reply<Offsets>();
-        coordinator.coordinator.fetchCommitted(CALLER, topic, queues, reply);
-        return reply.future.thenApply(found -> {
+        return fetch(queues).thenApply(found -> {
             BrokerError error = found.errorsByTopic().get(topic);
             if (error != null && error.code() != ErrorCode.TOPIC_NOT_FOUND && error.code() != ErrorCode.ILLEGAL_TOPIC) {
                 throw error;
@@ -120,14 +137,18 @@ final class SimulatedConsumer {
     }
 
     CompletableFuture<Optional<ErrorCode>> commit(long offset, String metadata) {
+        return commit(Map.of(queue, new CommittedOffset(offset, metadata)))
+                .thenApply(errors -> Optional.ofNullable(errors.get(queue)).map(BrokerError::code));
+    }
+
+    CompletableFuture<Map<PartitionName, BrokerError>> commit(Map<PartitionName, CommittedOffset> offsets) {
         var reply = new Reply<Map<PartitionName, BrokerError>>();
-        coordinator.coordinator.commit(CALLER, membership, Map.of(queue, new CommittedOffset(offset, metadata)), reply);
-        return reply.future.thenApply(
-                errors -> Optional.ofNullable(errors.get(queue)).map(BrokerError::code));
+        coordinator.coordinator.commit(CALLER, membership, offsets, reply);
+        return reply.future;
     }
 
     void leave() {
-        coordinator.coordinator.leave(CALLER, topic, List.of(membership.member()), new Reply<>());
+        coordinator.coordinator.leave(CALLER, group, List.of(membership.member()), new Reply<>());
     }
 
     static final class Reply<R> implements GroupCompletion<R> {

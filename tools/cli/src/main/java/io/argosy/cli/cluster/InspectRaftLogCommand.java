@@ -52,6 +52,7 @@ import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.RecordBatchExpander;
+import io.argosy.broker.state.offsetcopy.UpdateOffsetCopy;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCursor;
@@ -374,6 +375,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("retiredFiles", commit.retiredIds().size());
                     yield "messages up to entry " + commit.movedIndex() + " are in history files; "
                             + TextFormatting.formatCount(commit.stagedIds().size(), "new file");
+                }
+                case OFFSET_COPY -> {
+                    UpdateOffsetCopy update = UpdateOffsetCopy.decode(payload);
+                    body.put("brokerGroupUuid", update.host().toString())
+                            .put("changes", update.changes().size());
+                    yield TextFormatting.formatCount(update.changes().size(), "change")
+                            + " of the offset copy of broker group " + update.host();
                 }
                 case STORAGE_LIMIT -> {
                     long limitBytes = SetStorageLimit.decode(payload).limitBytes();

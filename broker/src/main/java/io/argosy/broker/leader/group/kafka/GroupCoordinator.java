@@ -21,6 +21,9 @@ import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
+import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
@@ -40,6 +43,7 @@ import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.StoreGeneration;
 import io.argosy.broker.state.group.StoreMembers;
+import io.argosy.broker.state.offsetcopy.OffsetCopyTable;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.raft.Membership;
 import io.argosy.wire.access.AccessPermission.Action;
@@ -53,6 +57,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -65,6 +70,8 @@ import org.jspecify.annotations.Nullable;
  * connects these to the log. Requests that concern topics go to the broker group that hosts them.
  */
 public final class GroupCoordinator implements GroupCoordinatorApi {
+    private static final long COPY_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final ProgressLog progress;
     private final LeaseContext context;
     private final GroupOffsets groupOffsets;
@@ -73,6 +80,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     private final ConsumerGroupRegistry registry;
     private final LocalOffsetService local;
     private final OffsetHost host;
+    private final OffsetCopyTable copyTable;
     private final UndoneMemberTracker undoneMembers = new UndoneMemberTracker();
 
     /** The coordinator epoch whose members are loaded. */
@@ -86,7 +94,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             GroupOffsets groupOffsets,
             KafkaMembership members,
             ConsumerGroupRegistry registry,
-            ClientRegistry clients) {
+            ClientRegistry clients,
+            OffsetCopyTable copyTable) {
         this.progress = progress;
         this.context = progress.context();
         this.groupOffsets = groupOffsets;
@@ -95,6 +104,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         this.registry = registry;
         this.local = new LocalOffsetService(progress, groupOffsets, members, registry, clients);
         this.host = new OffsetHost(local, members);
+        this.copyTable = copyTable;
     }
 
     public GroupOffsets offsets() {
@@ -109,16 +119,32 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     private Optional<OffsetForwarder> forwarder() {
         BrokerGroupCluster others = cluster().orElse(null);
         if (forwarder == null && others != null && epoch != NO_EPOCH && !others.isAlone()) {
-            forwarder = others.ownUuid()
-                    .map(uuid -> new OffsetForwarder(
-                            others, progress, groupOffsets, new ForwardedBatch.Stamp(uuid, epoch, members.term, 0)))
-                    .orElse(null);
+            forwarder =
+                    others.ownUuid().map(uuid -> startForwarder(others, uuid)).orElse(null);
         }
         if (forwarder != null && forwarder.hasNewHostLeader()) {
             // A host keeps only the members that the first batch confirms.
             forwarder.syncMembers(groups.keySet());
         }
         return Optional.ofNullable(forwarder);
+    }
+
+    private OffsetForwarder startForwarder(BrokerGroupCluster others, UUID ownUuid) {
+        var stamp = new ForwardedBatch.Stamp(ownUuid, epoch, members.term, 0);
+        var remover = new MemberRemover(groups, undoneMembers, progress.loop()::nanoTime);
+        var started =
+                new OffsetForwarder(new OffsetCopyContext(stamp, others, progress, copyTable, remover), groupOffsets);
+        progress.loop().execute(() -> pollCopies(started));
+        return started;
+    }
+
+    /** Repeats itself until the term or the epoch of the forwarder ends. */
+    private void pollCopies(OffsetForwarder polled) {
+        syncLeadership();
+        if (forwarder().equals(Optional.of(polled))) {
+            progress.loop().scheduleAt(progress.loop().nanoTime() + COPY_POLL_NANOS, () -> pollCopies(polled));
+            polled.copies().poll();
+        }
     }
 
     /** Serves the coordinator in another broker group. The future fails if the batch has no effect. Thread-safe. */
@@ -290,6 +316,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             CallContext caller,
             Membership membership,
             Map<PartitionName, CommittedOffset> offsets,
+            Map<String, UUID> topicUuids,
             GroupCompletion<Map<PartitionName, BrokerError>> completion) {
         String name = membership.group();
         serve(caller, name, completion, group -> {
@@ -300,13 +327,19 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                     .ifPresentOrElse(
                             hosts -> hosts.commit(
                                     caller,
-                                    name,
-                                    offsets,
-                                    Optional.empty(),
-                                    (own, part) -> local.commit(caller, name, memberId, own, part),
+                                    new Operation(
+                                            Kind.COMMIT,
+                                            ForwardedCaller.of(caller),
+                                            name,
+                                            offsets,
+                                            GroupGeneration.NONE,
+                                            Optional.empty(),
+                                            topicUuids),
+                                    memberId.isPresent(),
+                                    (own, part) -> local.commit(caller, name, memberId, own, topicUuids, part),
                                     () -> onHostConflict(membership, offsets.keySet()),
                                     completion),
-                            () -> local.commit(caller, name, memberId, offsets, completion));
+                            () -> local.commit(caller, name, memberId, offsets, topicUuids, completion));
         });
     }
 
@@ -342,9 +375,15 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                     .ifPresentOrElse(
                             hosts -> hosts.commit(
                                     caller,
-                                    name,
-                                    offsets,
-                                    Optional.of(join),
+                                    new Operation(
+                                            Kind.STAGE,
+                                            ForwardedCaller.of(caller),
+                                            name,
+                                            offsets,
+                                            GroupGeneration.NONE,
+                                            Optional.of(join),
+                                            Map.of()),
+                                    memberId.isPresent(),
                                     here,
                                     () -> onHostConflict(membership, offsets.keySet()),
                                     completion),
@@ -404,13 +443,14 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                         completion,
                         group -> forwarder()
                                 .ifPresentOrElse(
-                                        hosts -> hosts.lookUp(view, caller, name, queues, here, completion),
+                                        hosts -> hosts.lookUp(
+                                                view, caller, name, !group.members.isEmpty(), queues, here, completion),
                                         completion::notLeader)));
     }
 
     @Override
     public CompletableFuture<Optional<Map<String, GroupGeneration>>> inspect(Optional<Set<String>> names) {
-        var request = new Inspection(new CompletableFuture<>());
+        var request = new Inspection<Map<String, GroupGeneration>>(new CompletableFuture<>());
         progress.runAsLeader(request, () -> {
             syncLeadership();
             if (epoch == NO_EPOCH) {
@@ -433,8 +473,17 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         return request.result;
     }
 
-    private record Inspection(CompletableFuture<Optional<Map<String, GroupGeneration>>> result)
-            implements PendingRequest {
+    @Override
+    public CompletableFuture<Map<String, Set<String>>> inspectOffsetCopies(Set<String> names) {
+        var request = new Inspection<Map<String, Set<String>>>(new CompletableFuture<>());
+        progress.runAsLeader(request, () -> {
+            syncLeadership();
+            request.result.complete(forwarder().map(hosts -> hosts.copies().findGroups(names)));
+        });
+        return request.result.thenApply(found -> found.orElse(Map.of()));
+    }
+
+    private record Inspection<T>(CompletableFuture<Optional<T>> result) implements PendingRequest {
         @Override
         public void reject(BrokerError error) {
             result.completeExceptionally(error);
@@ -479,15 +528,18 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         });
     }
 
-    /** Records a member that a restore has removed, and rejects its later requests without a generation. */
+    /** Records a member that a restore or the offset copy has removed, and rejects its later requests without a generation. */
     private void checkUndoneMember(Caller caller, Membership claimed, KafkaGroup<?> group) {
         // The restore of another broker group raises the coordinator epoch.
-        if (epoch == BrokerGroupDirectory.FIRST_EPOCH
-                && groupOffsets.restorePoints().firstIndexAfter(0).isEmpty()) {
+        boolean mayBeRestored = epoch != BrokerGroupDirectory.FIRST_EPOCH
+                || groupOffsets.restorePoints().firstIndexAfter(0).isPresent();
+        if (!mayBeRestored && forwarder == null) {
             return;
         }
         long nowNanos = progress.loop().nanoTime();
-        if (group.mayBeUndone(claimed)) {
+        boolean isUnknown = !group.members.containsKey(claimed.member().memberId());
+        if ((mayBeRestored && group.mayBeUndone(claimed))
+                || (isUnknown && undoneMembers.wasRemoved(caller, claimed, nowNanos))) {
             undoneMembers.add(caller, claimed.group(), nowNanos);
         } else if (claimed.generation() < 0 && undoneMembers.contains(caller, claimed.group(), nowNanos)) {
             throw group.unknownMember();

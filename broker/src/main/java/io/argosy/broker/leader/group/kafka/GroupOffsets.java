@@ -10,6 +10,7 @@ import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.api.ProducerTransactionApi;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.cluster.TopicLocation;
 import io.argosy.broker.leader.cluster.TopicLocator;
@@ -33,6 +34,8 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -75,14 +78,13 @@ public record GroupOffsets(
     void lookUp(Caller caller, String group, Optional<Set<PartitionName>> queues, Completion<Offsets> completion) {
         Offsets found = new Offsets(new LinkedHashMap<>(), new HashMap<>(), new HashSet<>());
         long metadataChars = 0;
-        var offsets = table.kafkaOffsets(group);
+        var offsets = currentOffsets(group);
         for (PartitionName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
             Optional<GroupQueueKey> resolved = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic());
             if (resolved.filter(transactions::hasStagedOffset).isPresent()) {
                 found.unstable().add(queue);
             }
-            Optional<CommittedOffset> offset =
-                    resolved.flatMap(key -> offsets.apply(key).map(stored -> inCurrentEpoch(key, stored)));
+            Optional<CommittedOffset> offset = resolved.flatMap(offsets);
             if (offset.isPresent()) {
                 found.offsets().put(queue, offset.get());
                 metadataChars += offset.get().metadata().length();
@@ -98,6 +100,12 @@ public record GroupOffsets(
         completion.complete(found);
     }
 
+    /** Returns a lookup of the offsets that Kafka consumers get. May block on the state store. */
+    Function<GroupQueueKey, Optional<CommittedOffset>> currentOffsets(String group) {
+        var offsets = table.kafkaOffsets(group);
+        return queue -> offsets.apply(queue).map(stored -> inCurrentEpoch(queue, stored));
+    }
+
     /** Lookups need this too, because Sarama attaches the epoch that it has looked up to all its later commits. */
     private CommittedOffset inCurrentEpoch(GroupQueueKey queue, CommittedOffset offset) {
         return restorePoints.inCurrentEpoch(offset, queue.topicId(), queue.queueId());
@@ -111,8 +119,7 @@ public record GroupOffsets(
         }
         try {
             TopicView topic = access.requireAuthorizedTopic(caller, use, queue.topic());
-            LocalPartitions local =
-                    use == Use.LOOK_UP ? partitionsForLookups(topic) : LocalPartitions.of(brokerGroup, topic);
+            LocalPartitions local = use == Use.LOOK_UP ? partitionsForLookups(topic) : partitionsOf(topic);
             // After a restore, the partition's broker group can be unknown. A missing offset would reset the client's
             // position.
             if (local.isElsewhere(queue.index())) {
@@ -132,6 +139,30 @@ public record GroupOffsets(
         return new BrokerError(
                 ErrorCode.PAYLOAD_TOO_LARGE,
                 "the metadata of an offset must not exceed " + METADATA_CHARS_MAX + " characters");
+    }
+
+    /** Returns the errors of the partitions whose topic does not have the given UUID in this broker group. */
+    Map<PartitionName, BrokerError> topicUuidErrors(Set<PartitionName> queues, Map<String, UUID> topicUuids) {
+        Map<String, BrokerError> byTopic = new HashMap<>();
+        topicUuids.forEach((name, expected) -> {
+            if (!access.topics().topic(name).flatMap(this::uuidOf).equals(Optional.of(expected))) {
+                byTopic.put(name, otherTopicUuid(name));
+            }
+        });
+        return queues.stream()
+                .filter(queue -> byTopic.containsKey(queue.topic()))
+                .collect(Collectors.toMap(queue -> queue, queue -> byTopic.get(queue.topic())));
+    }
+
+    static BrokerError otherTopicUuid(String topic) {
+        return new BrokerError(
+                ErrorCode.PRECONDITION_FAILED,
+                "the offset belongs to a deleted topic named " + topic + "; restart the consumer");
+    }
+
+    /** Returns the ID by which Kafka clients know the topic; empty while this replica does not know its broker group's UUID. */
+    Optional<UUID> uuidOf(TopicView topic) {
+        return TopicLocator.uuidOf(cluster.get().flatMap(BrokerGroupCluster::ownUuid), HostedTopic.of(topic));
     }
 
     static BrokerError noSuchQueue() {
@@ -193,10 +224,11 @@ public record GroupOffsets(
     }
 
     private LocalPartitions storedPartitions(String name) {
-        return access.topics()
-                .topic(name)
-                .map(topic -> LocalPartitions.of(brokerGroup, topic))
-                .orElse(LocalPartitions.NONE);
+        return access.topics().topic(name).map(this::partitionsOf).orElse(LocalPartitions.NONE);
+    }
+
+    LocalPartitions partitionsOf(TopicView topic) {
+        return LocalPartitions.of(brokerGroup, topic);
     }
 
     public void authorize(Caller caller, Action needed, String group) {

@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +28,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,13 +53,15 @@ final class HostLink {
     private static final int UTF8_BYTES_PER_CHAR_MAX = 3;
     private static final int OVERHEAD_BYTES = 32;
     private static final int TOPIC_OVERHEAD_BYTES = 4;
-    private static final ForwardedCaller NO_CALLER = new ForwardedCaller("", "", "");
+    private static final int TOPIC_UUID_BYTES = 48;
+    static final ForwardedCaller NO_CALLER = new ForwardedCaller("", "", "");
 
     private record Pending(Operation operation, long bytes, CompletableFuture<Result> result) {}
 
     private final UUID host;
     private final BrokerGroupCluster cluster;
     private final ProgressLog progress;
+    private final Function<List<Operation>, CompletableFuture<?>> beforeBatch;
     private final Deque<Pending> waiting = new ArrayDeque<>();
 
     /** The members that the host may have, by consumer group. */
@@ -71,11 +77,47 @@ final class HostLink {
     private long waitingBytes;
     private boolean sending;
 
-    HostLink(UUID host, Stamp first, BrokerGroupCluster cluster, ProgressLog progress) {
+    /** The job of {@link #runExclusively} that follows the current batch. */
+    private @Nullable Runnable nextJob;
+
+    /** @param beforeBatch delays a batch until its future completes on the event loop, and can fail it */
+    HostLink(
+            UUID host,
+            Stamp first,
+            BrokerGroupCluster cluster,
+            ProgressLog progress,
+            Function<List<Operation>, CompletableFuture<?>> beforeBatch) {
         this.host = host;
         this.stamp = first;
         this.cluster = cluster;
         this.progress = progress;
+        this.beforeBatch = beforeBatch;
+    }
+
+    static long termOf(Peer peer) {
+        return peer.report().orElseThrow().confirmation().term();
+    }
+
+    static boolean isTemporary(BrokerError error) {
+        return error.code() == ErrorCode.HA_NOT_AVAILABLE || error.code() == ErrorCode.TOO_MANY_REQUESTS;
+    }
+
+    /** Divides the offsets into parts that each fit in a batch. */
+    static List<Map<PartitionName, CommittedOffset>> split(Map<PartitionName, CommittedOffset> offsets) {
+        List<Map<PartitionName, CommittedOffset>> parts = new ArrayList<>();
+        Map<PartitionName, CommittedOffset> part = new LinkedHashMap<>();
+        long bytes = 0;
+        for (var queue : offsets.entrySet()) {
+            if (bytes > BATCH_BYTES_MAX / 2) {
+                parts.add(part);
+                part = new LinkedHashMap<>();
+                bytes = 0;
+            }
+            part.put(queue.getKey(), queue.getValue());
+            bytes += bytesOf(queue.getKey(), queue.getValue());
+        }
+        parts.add(part);
+        return parts;
     }
 
     static long bytesOf(PartitionName queue, CommittedOffset offset) {
@@ -102,10 +144,9 @@ final class HostLink {
                         * texts.stream().mapToLong(String::length).sum();
     }
 
-    /** The future never fails, and completes on the event loop. */
-    CompletableFuture<Result> send(Operation operation) {
+    private static long bytesOf(Operation operation) {
         ForwardedCaller caller = operation.caller();
-        long bytes = bytesOf(List.of(
+        return bytesOf(List.of(
                         operation.group(),
                         operation
                                 .join()
@@ -120,7 +161,15 @@ final class HostLink {
                         .sum()
                 + operation.members().members().stream()
                         .mapToLong(HostLink::bytesOf)
+                        .sum()
+                + operation.topicUuids().keySet().stream()
+                        .mapToLong(topic -> TOPIC_UUID_BYTES + topic.length())
                         .sum();
+    }
+
+    /** The future never fails, and completes on the event loop. */
+    CompletableFuture<Result> send(Operation operation) {
+        long bytes = bytesOf(operation);
         if (waitingBytes + bytes > WAITING_BYTES_MAX) {
             return CompletableFuture.completedFuture(
                     Result.rejected(BrokerError.retryLater("too many requests are waiting for another broker group")));
@@ -130,6 +179,40 @@ final class HostLink {
         waitingBytes += bytes;
         sendSoon();
         return pending.result;
+    }
+
+    /**
+     * Runs a job between two batches, and sends no other until its future completes. The returned future completes on the event loop.
+     * Only one job may be unfinished.
+     */
+    CompletableFuture<Void> runExclusively(Supplier<CompletableFuture<Void>> job) {
+        CompletableFuture<Void> turn = new CompletableFuture<>();
+        nextJob = () -> turn.complete(null);
+        if (!sending) {
+            continueSending();
+        }
+        return turn.thenCompose(started -> job.get())
+                .whenCompleteAsync((done, failure) -> continueSending(), progress.loop()::execute);
+    }
+
+    /** Sends the operations of an exclusive job to the leader in the peer's report. The future completes on the event loop. */
+    CompletableFuture<List<Result>> sendNow(Peer peer, List<Operation> operations) {
+        if (operations.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        int count = 1;
+        for (long bytes = bytesOf(operations.get(0)); count < operations.size(); count++) {
+            bytes += bytesOf(operations.get(count));
+            if (bytes > BATCH_BYTES_MAX) {
+                break;
+            }
+        }
+        List<Operation> rest = operations.subList(count, operations.size());
+        return forward(peer, operations.subList(0, count))
+                .whenCompleteAsync((results, failure) -> onResponse(failure), progress.loop()::execute)
+                .thenCompose(results -> sendNow(peer, rest)
+                        .thenApply(others ->
+                                Stream.concat(results.stream(), others.stream()).toList()));
     }
 
     boolean isNewTerm(long hostTerm) {
@@ -176,22 +259,34 @@ final class HostLink {
 
     private void sendBatch() {
         List<Pending> batch = takeBatch();
-        var unused = forward(batch.stream().map(Pending::operation).toList())
+        var unused = prepareAndForward(batch.stream().map(Pending::operation).toList())
                 .whenComplete((results, failure) -> progress.loop().execute(() -> {
-                    sending = false;
-                    if (failure != null) {
-                        log.debug("cannot forward to another broker group uuid={}", host, failure);
-                        informedHostTerm = 0;
-                        var unusedView = cluster.survey();
-                    }
+                    onResponse(failure);
                     for (int i = 0; i < batch.size(); i++) {
                         Pending pending = batch.get(i);
                         pending.result.complete(failure == null ? results.get(i) : unanswered(pending.operation));
                     }
-                    if (!waiting.isEmpty()) {
-                        sendSoon();
-                    }
+                    continueSending();
                 }));
+    }
+
+    private void onResponse(@Nullable Throwable failure) {
+        if (failure != null) {
+            log.debug("cannot forward to another broker group uuid={}", host, failure);
+            informedHostTerm = 0;
+            var unused = cluster.survey();
+        }
+    }
+
+    private void continueSending() {
+        Runnable job = nextJob;
+        nextJob = null;
+        sending = job != null;
+        if (job != null) {
+            progress.loop().execute(job);
+        } else if (!waiting.isEmpty()) {
+            sendSoon();
+        }
     }
 
     /** An unavailable host must not reject a join, because members may also read the topics of other hosts. */
@@ -216,18 +311,23 @@ final class HostLink {
         return batch;
     }
 
+    private CompletableFuture<List<Result>> prepareAndForward(List<Operation> operations) {
+        Peer peer = peer().filter(Peer::responsive).orElse(null);
+        return peer == null
+                ? CompletableFuture.failedFuture(unavailable())
+                : beforeBatch.apply(operations).thenCompose(prepared -> forward(peer, operations));
+    }
+
     /**
      * The host remembers stamps only during its term. A quorum therefore confirms this leader after that term has begun,
      * which proves that no successor has reached the host in an earlier term.
      */
-    private CompletableFuture<List<Result>> forward(List<Operation> operations) {
-        Peer peer = peer().filter(Peer::responsive).orElse(null);
-        if (peer == null || membersPredateRestore(peer)) {
+    private CompletableFuture<List<Result>> forward(Peer peer, List<Operation> operations) {
+        if (membersPredateRestore(peer)) {
             return CompletableFuture.failedFuture(unavailable());
         }
         stamp = new Stamp(stamp.coordinator(), stamp.epoch(), stamp.term(), stamp.sequence() + 1);
-        var batch = new ForwardedBatch(
-                stamp, host, peer.report().orElseThrow().confirmation().term(), operations);
+        var batch = new ForwardedBatch(stamp, host, termOf(peer), operations);
         return progress.context()
                 .proposer()
                 .confirmLeadership()
@@ -249,7 +349,7 @@ final class HostLink {
                 .findFirst();
     }
 
-    private BrokerError unavailable() {
+    BrokerError unavailable() {
         return peer().filter(peer -> !peer.responsive())
                 .map(Peer::unavailable)
                 .orElseGet(() -> new BrokerError(

@@ -7,6 +7,7 @@ import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.leader.cluster.ForwardedBatch.OffsetPage;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.group.ConsumerGroupRegistry;
 import io.argosy.broker.leader.group.ConsumerKind;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -56,8 +58,11 @@ record LocalOffsetService(
             String group,
             Optional<String> memberId,
             Map<PartitionName, CommittedOffset> offsets,
+            Map<String, UUID> topicUuids,
             Completion<Map<PartitionName, BrokerError>> completion) {
-        GroupOffsets.CheckedCommit commit = admitOffsets(caller, group, memberId, offsets);
+        var errors = groupOffsets.topicUuidErrors(offsets.keySet(), topicUuids);
+        GroupOffsets.CheckedCommit commit = admitOffsets(caller, group, memberId, without(offsets, errors.keySet()));
+        commit.errors().putAll(errors);
         progress.commit(commit.offsets(), completion, () -> completion.complete(commit.errors()));
     }
 
@@ -70,8 +75,7 @@ record LocalOffsetService(
             PendingRequest completion,
             Consumer<GroupOffsets.CheckedCommit> action) {
         var errors = groupOffsets.transactionErrors(caller, Use.ACKNOWLEDGE, offsets.keySet());
-        Map<PartitionName, CommittedOffset> local = new LinkedHashMap<>(offsets);
-        local.keySet().removeAll(errors.keySet());
+        Map<PartitionName, CommittedOffset> local = without(offsets, errors.keySet());
         GroupOffsets.CheckedCommit commit = admitOffsets(caller, group, memberId, local);
         commit.errors().putAll(errors);
         progress.chargeCommit(caller, group, groupOffsets.byQueue(local));
@@ -83,6 +87,16 @@ record LocalOffsetService(
                 earlier.failRequest(completion);
             }
         });
+    }
+
+    private static Map<PartitionName, CommittedOffset> without(
+            Map<PartitionName, CommittedOffset> offsets, Set<PartitionName> omitted) {
+        if (omitted.isEmpty()) {
+            return offsets;
+        }
+        Map<PartitionName, CommittedOffset> rest = new LinkedHashMap<>(offsets);
+        rest.keySet().removeAll(omitted);
+        return rest;
     }
 
     private GroupOffsets.CheckedCommit admitOffsets(
@@ -112,10 +126,18 @@ record LocalOffsetService(
     }
 
     void lookUp(Caller caller, String group, Optional<Set<PartitionName>> queues, Completion<Offsets> completion) {
+        read(completion, () -> groupOffsets.lookUp(caller, group, queues, completion));
+    }
+
+    void readPage(String after, Completion<OffsetPage> completion) {
+        read(completion, () -> completion.complete(OffsetPageReader.read(groupOffsets, after)));
+    }
+
+    /** Runs the lookup on a worker, once a quorum has confirmed the leader. */
+    private void read(PendingRequest completion, Runnable lookUp) {
         // A client expects to see a commit that it has sent before, even if it has not waited for the response.
         progress.onCommit(outcome -> {
             if (outcome.isDone()) {
-                Runnable lookUp = () -> groupOffsets.lookUp(caller, group, queues, completion);
                 progress.runAfterLeadershipConfirmed(completion, lookUp);
             } else {
                 outcome.failRequest(completion);

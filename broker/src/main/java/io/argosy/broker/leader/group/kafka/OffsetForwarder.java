@@ -17,16 +17,12 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
-import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
 import io.argosy.broker.leader.cluster.TopicLocation;
-import io.argosy.broker.leader.cluster.TopicLocation.Part;
-import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.group.ProgressLog;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
-import io.argosy.broker.state.transaction.BranchCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -54,14 +49,17 @@ final class OffsetForwarder {
     private final BrokerGroupCluster cluster;
     private final ProgressLog progress;
     private final GroupOffsets groupOffsets;
-    private final Stamp first;
-    private final Map<UUID, HostLink> links = new HashMap<>();
+    private final OffsetCopies copies;
 
-    OffsetForwarder(BrokerGroupCluster cluster, ProgressLog progress, GroupOffsets groupOffsets, Stamp first) {
-        this.cluster = cluster;
-        this.progress = progress;
+    OffsetForwarder(OffsetCopyContext context, GroupOffsets groupOffsets) {
+        this.cluster = context.cluster();
+        this.progress = context.progress();
         this.groupOffsets = groupOffsets;
-        this.first = first;
+        this.copies = new OffsetCopies(context);
+    }
+
+    OffsetCopies copies() {
+        return copies;
     }
 
     /**
@@ -69,24 +67,23 @@ final class OffsetForwarder {
      * must ask, because the host may have been unreachable when the members first subscribed.
      */
     CompletableFuture<Optional<RuntimeException>> checkAdmission(Caller caller, String group, List<String> topics) {
-        return askHosts(caller, group, topics).thenApply(OffsetForwarder::admissionError);
+        return admission(caller, group, topics).forward().thenApply(OffsetForwarder::admissionError);
     }
 
-    /** Like {@link #checkAdmission}, but also returns an error if the host is unavailable, because it is not asked again. */
+    /** Like {@link #checkAdmission}, but also returns an error if all hosts of the topic are unavailable, because they are not asked again. */
     CompletableFuture<Optional<RuntimeException>> confirmAdmission(Caller caller, String group, String topic) {
-        return askHosts(caller, group, List.of(topic))
-                .thenApply(result -> admissionError(result)
-                        .or(result::rejection)
-                        .or(() -> result.errors().values().stream()
-                                .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)
-                                .findFirst()));
+        RequestDivision division = admission(caller, group, List.of(topic));
+        return division.forward()
+                .thenApply(result ->
+                        admissionError(result).or(result::rejection).or(() -> division.errorOfAllHosts(result)));
     }
 
-    private CompletableFuture<Result> askHosts(Caller caller, String group, List<String> topics) {
+    private RequestDivision admission(Caller caller, String group, List<String> topics) {
         ClusterView view = cluster.view();
         var queues = withoutOffsets(
                 topics.stream().flatMap(topic -> locate(view, topic).firstPartitions()));
-        return new Division(Kind.ADMIT, view, caller, group, queues).forward();
+        var request = new Operation(Kind.ADMIT, ForwardedCaller.of(caller), group, queues, GroupGeneration.NONE);
+        return new RequestDivision(groupOffsets, copies, view, caller, request, /* mayUseCopy= */ false);
     }
 
     private static Optional<RuntimeException> admissionError(Result result) {
@@ -96,62 +93,81 @@ final class OffsetForwarder {
     }
 
     /**
-     * @param join present if the offsets belong to a transaction
+     * @param request a COMMIT or a STAGE, with all offsets
+     * @param isMember whether the caller is a member of the consumer group
      * @param local commits or stages the offsets of this broker group. If it throws, nothing is forwarded
      * @param onConflict runs on the event loop if a host has consumers of another protocol
      */
     void commit(
             Caller caller,
-            String group,
-            Map<PartitionName, CommittedOffset> offsets,
-            Optional<BranchCommand> join,
+            Operation request,
+            boolean isMember,
             BiConsumer<Map<PartitionName, CommittedOffset>, Completion<Map<PartitionName, BrokerError>>> local,
             Runnable onConflict,
             GroupCompletion<Map<PartitionName, BrokerError>> completion) {
-        Division division =
-                new Division(join.isPresent() ? Kind.STAGE : Kind.COMMIT, cluster.view(), caller, group, offsets);
-        division.join = join;
+        boolean mayUseCopy = isMember && request.kind() == Kind.COMMIT;
+        var division = new RequestDivision(groupOffsets, copies, cluster.view(), caller, request, mayUseCopy);
         var own = ResultCompletion.ofCommit();
         local.accept(division.local, own);
-        division.parts.add(own.result());
+        division.add(own.result());
         CompletableFuture<Result> combined = division.forward();
         var unused = combined.thenAccept(result ->
                 result.conflict().ifPresent(conflict -> progress.loop().execute(onConflict)));
         complete(combined, completion, Result::errors);
     }
 
-    /** @param view must be fresh, because a client resets its position if it is told that there is no offset */
+    /**
+     * @param view must be fresh, because a client resets its position if it is told that there is no offset
+     * @param hasMembers whether the caller can be a member. Only a member can be made to give up an offset from the copy
+     */
     void lookUp(
             ClusterView view,
             Caller caller,
             String group,
+            boolean hasMembers,
             Optional<Set<PartitionName>> queues,
             BiConsumer<Optional<Set<PartitionName>>, Completion<Offsets>> local,
             GroupCompletion<Offsets> completion) {
-        Division division = new Division(
+        var request = new Operation(
                 Kind.LOOK_UP,
-                view,
-                caller,
+                ForwardedCaller.of(caller),
                 group,
-                withoutOffsets(queues.stream().flatMap(Set::stream)));
+                withoutOffsets(queues.stream().flatMap(Set::stream)),
+                GroupGeneration.NONE);
+        var division = new RequestDivision(groupOffsets, copies, view, caller, request, hasMembers);
 
         var own = ResultCompletion.ofLookup();
         local.accept(queues.map(named -> division.local.keySet()), own);
-        division.parts.add(own.result().thenApply(result -> served(view, caller, Optional.empty(), result)));
+        division.add(own.result().thenApply(result -> served(view, caller, Optional.empty(), result)));
         if (queues.isEmpty()) {
-            var all =
-                    new Operation(Kind.LOOK_UP_ALL, ForwardedCaller.of(caller), group, Map.of(), GroupGeneration.NONE);
-            for (Peer peer : view.peers()) {
-                UUID host = peer.listing().uuid();
-                division.parts.add(
-                        link(host).send(all).thenApply(result -> served(view, caller, Optional.of(host), result)));
-            }
+            view.peers().forEach(peer -> division.add(listAt(view, peer, caller, group)));
         }
         complete(division.forward(), completion, result -> {
             Offsets found = new Offsets(result.offsets(), new HashMap<>(), result.unstable());
             result.errors().forEach((queue, error) -> found.errorsByTopic().put(queue.topic(), error));
             return found;
         });
+    }
+
+    private CompletableFuture<Result> listAt(ClusterView view, Peer peer, Caller caller, String group) {
+        UUID host = peer.listing().uuid();
+        HostCopy copy = copies.of(host);
+        if (copy.isServing(view) && !copy.statusOf(group).oversized()) {
+            return copy.list(
+                    group, (topic, uuid) -> groupOffsets.mayLookUp(caller, topic) && mayExist(view, topic, uuid));
+        }
+        Optional<BrokerError> unsettled = copies.unsettledError(view, peer, group);
+        if (unsettled.isPresent()) {
+            return CompletableFuture.completedFuture(Result.rejected(unsettled.get()));
+        }
+        var all = new Operation(Kind.LOOK_UP_ALL, ForwardedCaller.of(caller), group, Map.of(), GroupGeneration.NONE);
+        return copy.link.send(all).thenApply(result -> served(view, caller, Optional.of(host), result));
+    }
+
+    /** A topic has no location if its only host has been down since this process started. Thread-safe. */
+    private boolean mayExist(ClusterView view, String topic, UUID topicUuid) {
+        TopicLocation location = locate(view, topic);
+        return location.error().isPresent() || location.topicUuid().equals(Optional.of(topicUuid));
     }
 
     /** Drops forbidden offsets, and those in the copies of a topic that Kafka clients do not read. Thread-safe. */
@@ -201,11 +217,7 @@ final class OffsetForwarder {
     boolean hasNewHostLeader() {
         return cluster.view().peers().stream()
                 .anyMatch(
-                        peer -> peer.responsive() && link(peer.listing().uuid()).isNewTerm(termOf(peer)));
-    }
-
-    private static long termOf(Peer peer) {
-        return peer.report().orElseThrow().confirmation().term();
+                        peer -> peer.responsive() && link(peer.listing().uuid()).isNewTerm(HostLink.termOf(peer)));
     }
 
     /** Repairs the hosts' copies of the members after failovers, lost batches and new topics. */
@@ -214,7 +226,7 @@ final class OffsetForwarder {
         view.peers().stream()
                 .filter(Peer::responsive)
                 .forEach(peer -> link(peer.listing().uuid())
-                        .syncMembers(termOf(peer), groups, group -> membersAt(view, peer, group)));
+                        .syncMembers(HostLink.termOf(peer), groups, group -> membersAt(view, peer, group)));
     }
 
     /** Returns the members that subscribe to the peer's topics. */
@@ -264,112 +276,6 @@ final class OffsetForwarder {
     }
 
     private HostLink link(UUID host) {
-        return links.computeIfAbsent(host, absent -> new HostLink(host, first, cluster, progress));
-    }
-
-    /** The queues of one request, by host. */
-    private final class Division {
-
-        private final ForwardedCaller caller;
-        private final String group;
-        private final Kind kind;
-        private final Map<PartitionName, CommittedOffset> local = new LinkedHashMap<>();
-        private final Map<UUID, Map<PartitionName, CommittedOffset>> remote = new TreeMap<>();
-        private final Map<PartitionName, BrokerError> errors = new HashMap<>();
-        private final List<CompletableFuture<Result>> parts = new ArrayList<>();
-        private Optional<BranchCommand> join = Optional.empty();
-
-        Division(Kind kind, ClusterView view, Caller caller, String group, Map<PartitionName, CommittedOffset> queues) {
-            this.caller = ForwardedCaller.of(caller);
-            this.group = group;
-            this.kind = kind;
-            Map<String, TopicLocation> locations = new HashMap<>();
-            queues.forEach((queue, offset) -> {
-                TopicLocation location = locations.computeIfAbsent(
-                        queue.topic(),
-                        topic -> groupOffsets
-                                .rejection(caller, kind.isLookup() ? Use.LOOK_UP : Use.ACKNOWLEDGE, topic)
-                                .map(error -> TopicLocation.failed(topic, error))
-                                .orElseGet(() -> hostOf(view, topic)));
-                Optional<UUID> host = location.partOf(queue.index()).flatMap(Part::peerUuid);
-                location.errorOf(queue.index())
-                        .or(() -> kind == Kind.STAGE
-                                ? groupOffsets.foreignTopicError(location, queue.index())
-                                : Optional.empty())
-                        .or(() -> host.filter(peer -> offset.metadata().length() > GroupOffsets.METADATA_CHARS_MAX)
-                                .map(peer -> GroupOffsets.metadataTooLarge()))
-                        .ifPresentOrElse(
-                                error -> errors.put(queue, error),
-                                () -> host.map(peer -> remote.computeIfAbsent(peer, absent -> new LinkedHashMap<>()))
-                                        .orElse(local)
-                                        .put(queue, offset));
-            });
-        }
-
-        /** A lookup in a topic without a location must be retried, because one of the copies may have an offset. */
-        private TopicLocation hostOf(ClusterView view, String topic) {
-            TopicLocation location = kind == Kind.COMMIT || kind == Kind.STAGE
-                    ? locate(view, topic).forWrites()
-                    : locate(view, topic);
-            return location.error()
-                    .filter(error -> kind.isLookup())
-                    .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
-                    .map(error -> TopicLocation.failed(topic, error))
-                    .orElse(location);
-        }
-
-        CompletableFuture<Result> forward() {
-            remote.forEach((host, queues) -> {
-                Map<PartitionName, CommittedOffset> part = new LinkedHashMap<>();
-                long bytes = 0;
-                for (var queue : queues.entrySet()) {
-                    if (bytes > HostLink.BATCH_BYTES_MAX / 2) {
-                        send(host, part);
-                        part = new LinkedHashMap<>();
-                        bytes = 0;
-                    }
-                    part.put(queue.getKey(), queue.getValue());
-                    bytes += HostLink.bytesOf(queue.getKey(), queue.getValue());
-                }
-                send(host, part);
-            });
-            return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-                    .thenApply(done -> combine());
-        }
-
-        /** A temporary fault of a host is an error of its queues only, so that clients keep their coordinator. */
-        private void send(UUID host, Map<PartitionName, CommittedOffset> queues) {
-            var operation = new Operation(kind, caller, group, queues, GroupGeneration.NONE, join);
-            parts.add(link(host)
-                    .send(operation)
-                    .thenApply(result -> result.rejection()
-                            .filter(error -> kind != Kind.ADMIT)
-                            .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE
-                                    || error.code() == ErrorCode.TOO_MANY_REQUESTS)
-                            .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
-                            .map(operation::failedWith)
-                            .orElse(result)));
-        }
-
-        private Result combine() {
-            List<Result> results = parts.stream().map(CompletableFuture::join).toList();
-            Map<PartitionName, CommittedOffset> offsets = new LinkedHashMap<>();
-            for (Result result : results) {
-                offsets.putAll(result.offsets());
-                errors.putAll(result.errors());
-            }
-            return new Result(
-                    offsets,
-                    errors,
-                    results.stream()
-                            .flatMap(result -> result.rejection().stream())
-                            .findFirst(),
-                    results.stream()
-                            .flatMap(result -> result.conflict().stream())
-                            .findFirst(),
-                    results.stream()
-                            .flatMap(result -> result.unstable().stream())
-                            .collect(Collectors.toSet()));
-        }
+        return copies.of(host).link;
     }
 }

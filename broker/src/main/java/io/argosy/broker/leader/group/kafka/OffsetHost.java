@@ -4,9 +4,11 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.PartitionName;
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
+import io.argosy.broker.leader.cluster.ForwardedBatch.OffsetPage;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
@@ -77,8 +79,7 @@ final class OffsetHost {
         } catch (BrokerError error) {
             return CompletableFuture.completedFuture(Result.rejected(error));
         } catch (GroupError error) {
-            return CompletableFuture.completedFuture(
-                    new Result(Map.of(), Map.of(), Optional.empty(), Optional.of(error.text()), Set.of()));
+            return CompletableFuture.completedFuture(Result.ofConflict(error.text()));
         }
     }
 
@@ -86,7 +87,7 @@ final class OffsetHost {
         Caller caller = operation.caller();
         String group = operation.group();
         Set<PartitionName> queues = operation.queues().keySet();
-        if (operation.kind() != Kind.SET_MEMBERS) {
+        if (operation.kind() != Kind.SET_MEMBERS && operation.kind() != Kind.COPY) {
             GroupOffsets offsets = local.groupOffsets();
             offsets.authorize(
                     caller,
@@ -100,7 +101,7 @@ final class OffsetHost {
             case SET_MEMBERS -> setMembers(group, operation.members());
             case COMMIT -> {
                 var completion = ResultCompletion.ofCommit();
-                local.commit(caller, group, Optional.empty(), operation.queues(), completion);
+                local.commit(caller, group, Optional.empty(), operation.queues(), operation.topicUuids(), completion);
                 return completion.result();
             }
             case STAGE -> {
@@ -113,16 +114,25 @@ final class OffsetHost {
                         group,
                         operation.kind() == Kind.LOOK_UP ? Optional.of(queues) : Optional.empty(),
                         completion);
-                // The next owner of a partition must see the offset that its former owner has staged.
-                if (staged.isDone()) {
-                    lookUp.run();
-                } else {
-                    var unused = staged.thenRun(() -> local.progress().runAsLeader(completion, lookUp));
-                }
+                afterStaging(completion, lookUp);
+                return completion.result();
+            }
+            case COPY -> {
+                var completion = new ResultCompletion<OffsetPage>(new CompletableFuture<>(), Result::of);
+                afterStaging(completion, () -> local.readPage(group, completion));
                 return completion.result();
             }
         }
         return CompletableFuture.completedFuture(Result.EMPTY);
+    }
+
+    /** The next owner of a partition must see the offset that its former owner has staged. */
+    private void afterStaging(PendingRequest request, Runnable read) {
+        if (staged.isDone()) {
+            read.run();
+        } else {
+            var unused = staged.thenRun(() -> local.progress().runAsLeader(request, read));
+        }
     }
 
     /** After a join, the coordinator must check the member again, because a lookup may have come between. */

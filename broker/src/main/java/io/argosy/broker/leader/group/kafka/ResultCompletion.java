@@ -1,9 +1,10 @@
 package io.argosy.broker.leader.group.kafka;
 
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCompletion;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import java.util.Map;
@@ -13,7 +14,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Converts the outcome of one broker group's part of a request to a {@link Result}. */
-record ResultCompletion<R>(CompletableFuture<Result> result, Function<R, Result> convert) implements Completion<R> {
+record ResultCompletion<R>(CompletableFuture<Result> result, Function<R, Result> convert)
+        implements GroupCompletion<R> {
 
     static ResultCompletion<Map<PartitionName, BrokerError>> ofCommit() {
         return new ResultCompletion<>(new CompletableFuture<>(), errors -> Result.of(Map.of(), errors));
@@ -40,6 +42,11 @@ record ResultCompletion<R>(CompletableFuture<Result> result, Function<R, Result>
     @Override
     public void reject(BrokerError error) {
         result.complete(Result.rejected(error));
+    }
+
+    @Override
+    public void reject(GroupError error) {
+        result.complete(Result.ofConflict(error.text()));
     }
 
     @Override

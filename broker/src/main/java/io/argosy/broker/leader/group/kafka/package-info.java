@@ -31,6 +31,10 @@
  *
  * <p>One broker group coordinates all consumer groups of a cluster. Offsets stay with their topic, so
  * {@code OffsetForwarder} sends commits and lookups to the {@code OffsetHost} of other broker groups.
+ *
+ * <p>While such a host is down, its {@code HostCopy} serves them from the offset copy (docs/adr/0123). A consumer group that has
+ * used the copy is <i>unsettled</i>, and its requests do not reach the host. When the host returns, {@code OffsetCopyLoader} settles it:
+ * it sends the pending commits, removes the members if the copy has given them wrong offsets, and then stores the host's offsets.
  */
 @NullMarked
 package io.argosy.broker.leader.group.kafka;

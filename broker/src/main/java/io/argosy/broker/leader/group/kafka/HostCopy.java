@@ -1,0 +1,253 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PartitionName;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.offsetcopy.CopiedOffset;
+import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
+import io.argosy.broker.state.offsetcopy.CopyStatus;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Announce;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Confirm;
+import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Defer;
+import io.argosy.broker.state.offsetcopy.OffsetCopyTable;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the offset copy of one host, and serves requests from it while the host is down. Event loop only. */
+final class HostCopy {
+
+    private static final Logger log = LoggerFactory.getLogger(HostCopy.class);
+
+    /** Requests wait through an election or a short pause, after which the host's own offsets are available. */
+    private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    final UUID host;
+    final HostLink link;
+
+    private final OffsetCopyContext context;
+    private final OffsetCopyTable table;
+    private final OffsetCopyWriter writer;
+    private final OffsetCopyLoader loader;
+
+    private OptionalLong downSinceNanos = OptionalLong.empty();
+
+    /** The requests that may still mark a consumer group, store a commit, or read what they have marked. */
+    private int requestCount;
+
+    HostCopy(UUID host, OffsetCopyContext context) {
+        this.host = host;
+        this.context = context;
+        this.table = context.table();
+        this.link = new HostLink(host, context.coordinator(), context.cluster(), context.progress(), this::announce);
+        this.writer = new OffsetCopyWriter(
+                host, context.coordinator(), context.progress().context());
+        this.loader = new OffsetCopyLoader(host, context, link, writer);
+    }
+
+    /**
+     * Follows the host's state. Call it about once a second.
+     *
+     * @param hasPartitions tests whether a partition map still names a broker group
+     */
+    void poll(ClusterView view, Predicate<String> hasPartitions) {
+        Optional<Peer> peer = peerIn(view);
+        boolean responds = responds(view);
+        if (responds) {
+            downSinceNanos = OptionalLong.empty();
+        } else if (downSinceNanos.isEmpty()) {
+            downSinceNanos = OptionalLong.of(context.nanoTime());
+        }
+        if (loader.isRunning() || requestCount > 0) {
+            return;
+        }
+        if (responds) {
+            loader.update(peer.orElseThrow());
+        } else if (isReplaced(view)) {
+            loader.discard(/* replaced= */ true);
+        } else if (isRemoved(view) && name().filter(hasPartitions.negate()).isPresent()) {
+            loader.discard(/* replaced= */ false);
+        }
+    }
+
+    /** Returns the host's name; empty if there is no stored copy. */
+    Optional<String> name() {
+        return table.host(host).map(stored -> stored.origin().hostName());
+    }
+
+    private Optional<Peer> peerIn(ClusterView view) {
+        return view.peers().stream()
+                .filter(peer -> peer.listing().uuid().equals(host))
+                .findFirst();
+    }
+
+    private boolean responds(ClusterView view) {
+        return peerIn(view).filter(Peer::responsive).isPresent();
+    }
+
+    /** Returns whether the host has left the cluster. A view without a directory is from before the first survey. */
+    private boolean isRemoved(ClusterView view) {
+        return peerIn(view).isEmpty() && !view.directory().listings().isEmpty();
+    }
+
+    /** Returns whether another broker group responds under the name of the stored copy, instead of the host. */
+    boolean isReplaced(ClusterView view) {
+        Optional<String> name = name();
+        return !responds(view)
+                && view.peers().stream()
+                        .anyMatch(peer -> peer.responsive()
+                                && name.equals(Optional.of(peer.listing().name())));
+    }
+
+    /** Returns whether the copy stands in for the host. */
+    boolean isServing(ClusterView view) {
+        return downSinceNanos.isPresent()
+                && context.nanoTime() - downSinceNanos.getAsLong() >= OUTAGE_NANOS
+                && !responds(view)
+                && !isReplaced(view)
+                && !loader.isRunning()
+                && table.host(host)
+                        .filter(stored -> stored.loaded() && context.isCurrent(stored.origin()))
+                        .isPresent();
+    }
+
+    /** Returns whether the host has the consumer group, or may have got it since its last report. */
+    boolean lists(String group) {
+        return table.status(host, group).isPresent();
+    }
+
+    CopyStatus statusOf(String group) {
+        return table.status(host, group).orElse(CopyStatus.NEW);
+    }
+
+    /** Returns whether the consumer group has used the copy, or is about to, and has not been compared with the host since. */
+    boolean isUnsettled(String group) {
+        return requestCount > 0 || statusOf(group).isUnsettled();
+    }
+
+    /** Lists the consumer groups of a batch before it is sent, because its response can be lost. */
+    private CompletableFuture<?> announce(List<Operation> operations) {
+        Set<Announce> missing = new LinkedHashSet<>();
+        if (table.host(host).isPresent()) {
+            for (Operation operation : operations) {
+                String group = operation.group();
+                boolean mayCreateGroup = operation.kind() == Kind.COMMIT
+                        || !operation.members().members().isEmpty();
+                if (operation.kind() == Kind.STAGE && !statusOf(group).transactional()) {
+                    missing.add(new Announce(group, /* transactional= */ true));
+                } else if (mayCreateGroup && !lists(group)) {
+                    missing.add(new Announce(group, /* transactional= */ false));
+                }
+            }
+        }
+        return missing.isEmpty() ? CompletableFuture.completedFuture(null) : writer.write(List.copyOf(missing));
+    }
+
+    /** Copies the offsets that the host has just accepted. */
+    void confirm(String group, Map<PartitionName, CommittedOffset> accepted, Function<PartitionName, Key> keys) {
+        if (table.host(host).isPresent() && !accepted.isEmpty()) {
+            List<Confirm> changes = new ArrayList<>();
+            accepted.forEach((partition, offset) ->
+                    changes.add(new Confirm(group, keys.apply(partition), partition.topic(), offset)));
+            writer.writeSoon(changes);
+        }
+    }
+
+    /** Executes the lookup or commit of a member instead of the host. The future never fails. */
+    CompletableFuture<Result> serve(Operation operation, Function<PartitionName, Key> keys) {
+        requestCount++;
+        CompletableFuture<Result> result =
+                operation.kind() == Kind.COMMIT ? defer(operation, keys) : lookUp(operation, keys);
+        return result.handleAsync(
+                (served, failure) -> {
+                    requestCount--;
+                    return failure == null ? served : operation.failedWith(notServed(failure));
+                },
+                context.loop());
+    }
+
+    private CompletableFuture<Result> defer(Operation commit, Function<PartitionName, Key> keys) {
+        Map<OffsetCopyChange, PartitionName> partitions = new LinkedHashMap<>();
+        commit.queues().forEach((partition, offset) -> {
+            var pending = new CopiedOffset.Pending(
+                    offset, commit.caller().user(), commit.caller().address());
+            partitions.put(new Defer(commit.group(), keys.apply(partition), partition.topic(), pending), partition);
+        });
+        return writer.tryWrite(List.copyOf(partitions.keySet())).thenApply(rejected -> {
+            Map<PartitionName, BrokerError> errors = new HashMap<>();
+            BrokerError error = link.unavailable();
+            rejected.forEach(change -> errors.put(partitions.get(change), error));
+            return Result.of(Map.of(), errors);
+        });
+    }
+
+    /** Even without a new mark, the lookup waits for the writer, so that it sees the commits that were accepted before. */
+    private CompletableFuture<Result> lookUp(Operation lookup, Function<PartitionName, Key> keys) {
+        String group = lookup.group();
+        return writer.write(statusOf(group).marked() ? List.of() : List.of(new OffsetCopyChange.Mark(group)))
+                .thenApplyAsync(
+                        marked -> {
+                            Map<PartitionName, CommittedOffset> offsets = new LinkedHashMap<>();
+                            for (PartitionName partition : lookup.queues().keySet()) {
+                                table.offset(host, group, keys.apply(partition))
+                                        .flatMap(CopiedOffset::latest)
+                                        .ifPresent(offset -> offsets.put(partition, offset));
+                            }
+                            return Result.of(offsets, Map.of());
+                        },
+                        context.workers());
+    }
+
+    /**
+     * Lists the offsets of a consumer group. Those that a transaction may have changed are unstable. The future never fails.
+     *
+     * @param isVisible tests the name and the UUID of a topic, on a worker
+     */
+    CompletableFuture<Result> list(String group, BiPredicate<String, UUID> isVisible) {
+        boolean transactional = statusOf(group).transactional();
+        return CompletableFuture.supplyAsync(
+                        () -> {
+                            Map<PartitionName, CommittedOffset> offsets = new LinkedHashMap<>();
+                            table.offsets(host, group).forEach((key, copied) -> {
+                                if (isVisible.test(copied.topic(), key.topicUuid())) {
+                                    offsets.put(
+                                            new PartitionName(copied.topic(), key.partition()),
+                                            copied.latest().orElseThrow());
+                                }
+                            });
+                            Set<PartitionName> unstable = transactional ? offsets.keySet() : Set.of();
+                            return new Result(offsets, Map.of(), Optional.empty(), Optional.empty(), unstable);
+                        },
+                        context.workers())
+                .exceptionally(failure -> Result.rejected(notServed(failure)));
+    }
+
+    private BrokerError notServed(Throwable failure) {
+        if (failure.getCause() instanceof BrokerError error) {
+            return error;
+        }
+        log.warn("cannot read the offset copy uuid={}", host, failure);
+        return new BrokerError(ErrorCode.HA_NOT_AVAILABLE, "the coordinator cannot read its offset copy; try again");
+    }
+}

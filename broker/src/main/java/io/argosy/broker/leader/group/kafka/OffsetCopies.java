@@ -1,0 +1,100 @@
+package io.argosy.broker.leader.group.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.cluster.TopicLocation;
+import io.argosy.broker.leader.cluster.TopicLocation.Part;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The offset copies of all hosts during one Raft term and coordinator epoch (docs/adr/0123). Event loop only. */
+final class OffsetCopies {
+
+    private final OffsetCopyContext context;
+    private final Map<UUID, HostCopy> copies = new TreeMap<>();
+
+    OffsetCopies(OffsetCopyContext context) {
+        this.context = context;
+        context.table().hosts().forEach(this::of);
+    }
+
+    HostCopy of(UUID host) {
+        return copies.computeIfAbsent(host, absent -> new HostCopy(host, context));
+    }
+
+    /** Loads, refreshes and discards the copies. Call it about once a second. */
+    void poll() {
+        ClusterView view = context.cluster().view();
+        view.peers().forEach(peer -> of(peer.listing().uuid()));
+        copies.values().forEach(copy -> copy.poll(view, name -> hasPartitions(view, name)));
+    }
+
+    /** The copy of a forgotten host serves the consumers of its topics until it is replaced. */
+    private boolean hasPartitions(ClusterView view, String brokerGroup) {
+        Stream<HostedTopic> own =
+                context.progress().context().topics().all().stream().map(HostedTopic::of);
+        return Stream.concat(own, view.peers().stream().flatMap(peer -> peer.topics().values().stream()))
+                .flatMap(topic -> topic.partitionMap().stream())
+                .anyMatch(map -> map.groups().contains(brokerGroup));
+    }
+
+    /** Returns the copy that serves the members of a consumer group instead of the partition's host. */
+    Optional<HostCopy> servingMembers(ClusterView view, String group, TopicLocation location, int partition) {
+        if (!location.hasPartition(partition) || location.topicUuid().isEmpty()) {
+            return Optional.empty();
+        }
+        // The part is unknown if its host was forgotten, or has been down since this process started.
+        Optional<Part> part = location.partOf(partition);
+        Stream<HostCopy> candidates = part.isPresent()
+                ? part.get().peerUuid().map(this::of).stream()
+                : named(location.map().orElseThrow().groupOf(partition));
+        return candidates
+                .filter(copy -> copy.isServing(view) && copy.statusOf(group).servesMembers())
+                .findFirst();
+    }
+
+    private Stream<HostCopy> named(String name) {
+        return copies.values().stream().filter(copy -> copy.name().equals(Optional.of(name)));
+    }
+
+    /** Returns why a host must not get the requests of a consumer group yet: its members may have to be removed first. */
+    Optional<BrokerError> unsettledError(ClusterView view, Peer host, String group) {
+        boolean isUnsettled = of(host.listing().uuid()).isUnsettled(group)
+                || named(host.listing().name())
+                        .anyMatch(former ->
+                                former.isReplaced(view) && (former.lists(group) || former.isUnsettled(group)));
+        if (!isUnsettled) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                host.responsive()
+                        ? new BrokerError(
+                                ErrorCode.HA_NOT_AVAILABLE,
+                                "the coordinator is comparing its offset copy with broker group "
+                                        + host.listing().name() + "; try again")
+                        : host.unavailable());
+    }
+
+    /** Returns which of the consumer groups each host has, by the names of the hosts for which the copy stands in. */
+    Map<String, Set<String>> findGroups(Set<String> groups) {
+        ClusterView view = context.cluster().view();
+        Map<String, Set<String>> byHost = new HashMap<>();
+        for (HostCopy copy : copies.values()) {
+            if (copy.isServing(view)) {
+                copy.name()
+                        .ifPresent(name -> byHost.put(
+                                name, groups.stream().filter(copy::lists).collect(Collectors.toSet())));
+            }
+        }
+        return byHost;
+    }
+}

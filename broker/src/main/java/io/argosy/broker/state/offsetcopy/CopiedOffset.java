@@ -1,0 +1,29 @@
+package io.argosy.broker.state.offsetcopy;
+
+import io.argosy.broker.state.group.CommittedOffset;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What the coordinator knows about a consumer group's offset in one partition of a host.
+ *
+ * @param confirmed the value that the host has last reported or accepted
+ * @param pending a commit that the coordinator has acknowledged, and has yet to send to the host
+ */
+public record CopiedOffset(String topic, Optional<CommittedOffset> confirmed, Optional<Pending> pending) {
+
+    /** A partition, of a topic that can be told from an earlier one of the same name. */
+    public record Key(UUID topicUuid, int partition) {}
+
+    /** A commit, with the client whose permissions the host checks. */
+    public record Pending(CommittedOffset offset, String user, String address) {}
+
+    public static CopiedOffset confirmed(String topic, CommittedOffset offset) {
+        return new CopiedOffset(topic, Optional.of(offset), Optional.empty());
+    }
+
+    /** Returns the value that a lookup gets. */
+    public Optional<CommittedOffset> latest() {
+        return pending.map(Pending::offset).or(() -> confirmed);
+    }
+}
