@@ -19,6 +19,7 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -213,10 +214,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private void receive(RetryingClusterClient client, String name, Predicate<ReceivedMessage> sink) {
         List<QueueRef> queues = client.request(asked -> asked.queues(topic));
-        // Check that the topic exists. A receive waits for the topic to be auto-created, so a mistyped name would block
-        // forever.
-        long unused = client.request(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
         long brokerGroups = TopicBrowser.brokerGroupCount(client, topic);
+        // A topic that does not exist yet has a route to one broker group, or to all if it is a dead-letter topic. A
+        // receive would
+        // wait for its creation forever. Any other topic exists, and the broker group of its first queue may be down.
+        if (brokerGroups == 1 || ResourceNames.isDlqTopic(Namespaces.join(namespace, topic))) {
+            long unused = client.request(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
+        }
         Duration await = brokerGroups > 1 && pollTimeout().compareTo(MULTI_GROUP_POLL_TIMEOUT) > 0
                 ? MULTI_GROUP_POLL_TIMEOUT
                 : pollTimeout();
