@@ -339,6 +339,37 @@ final class OffsetCopyTest {
                 .doesNotContain(lost.uuid);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replacementThatFailsBeforeItHasItsPartitionCausesNoSkip(boolean coordinatorRestarts) {
+        startAndCommit(10);
+        stopHost();
+        // The owner of the topic can create no part while it is isolated.
+        SimulatedLeader coordinator = world.leader("g2");
+        world.moveHome(coordinator, 3);
+        world.run(SETTLING_MILLIS);
+        world.isolated.add("g1");
+        cluster.replace("g3");
+        world.run(OUTAGE_MILLIS);
+        SimulatedLeader replacement = stopHost();
+        world.isolated.clear();
+        if (coordinatorRestarts) {
+            coordinator = restart(coordinator);
+        }
+        world.run(OUTAGE_MILLIS);
+        var consumer = new SimulatedConsumer(GROUP, TOPIC, coordinator);
+        world.await(consumer.joinAndSync());
+
+        if (coordinatorRestarts) {
+            assertThat(lookUp(consumer).offsets()).containsKey(HEALTHY).doesNotContainKey(AFFECTED);
+            world.isolated.add("g1");
+            restart(replacement);
+            assertIsRemoved(consumer);
+        } else {
+            assertLookupWaits(consumer);
+        }
+    }
+
     @Test
     void isolatedHostIsKnownToHaveOnlyItsOwnConsumerGroups() {
         startAndCommit(10);

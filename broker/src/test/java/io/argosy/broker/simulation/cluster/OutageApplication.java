@@ -55,6 +55,9 @@ final class OutageApplication {
         /** The offset in the host's state. */
         long stored = NO_OFFSET;
 
+        /** False from the replacement of the host until it has the partition. The copy of its predecessor can still accept commits. */
+        boolean exists = true;
+
         /** Rises when a restore or a replacement reuses the partition's offsets. Commits have it as their metadata. */
         int history;
 
@@ -236,7 +239,7 @@ final class OutageApplication {
             offsets.forEach((partition, offset) -> {
                 Progress progress = partitions.get(partition.index());
                 // A commit that follows a wrong offset from the copy must be dropped.
-                if (progress.isOfThisHistory(offset) && !progress.wouldSkip(offset)) {
+                if (progress.exists && progress.isOfThisHistory(offset) && !progress.wouldSkip(offset)) {
                     progress.acknowledged = Math.max(progress.acknowledged, offset.offset());
                 }
             });

@@ -35,6 +35,10 @@ record OutageCluster(SimulatedCluster world) {
         world.run(5000);
     }
 
+    static boolean hasPartition(SimulatedLeader host) {
+        return host.replica.topics.topic(TOPIC).isPresent();
+    }
+
     /** Returns the offset that a host has in its partition of the topic. */
     static Optional<Long> offsetAt(SimulatedLeader host, String group) {
         return queueOf(host, group)

@@ -101,6 +101,7 @@ final class OutageSimulation {
     private void observeStartOffsets(SimulatedLeader host) {
         for (OutageApplication application : applications.values()) {
             Progress progress = progressOf(application, host.name);
+            progress.exists = OutageCluster.hasPartition(host);
             if (progress.stored < 0) {
                 OutageCluster.offsetAt(host, application.group).ifPresent(offset -> progress.stored = offset);
             }
@@ -226,6 +227,7 @@ final class OutageSimulation {
         for (OutageApplication application : applications.values()) {
             Progress progress = progressOf(application, host.name);
             progress.history++;
+            progress.exists = OutageCluster.hasPartition(host);
             progress.rewindTo(OutageCluster.offsetAt(host, application.group));
             if (application.kind == Kind.WITHOUT_MEMBERSHIP && application.isRunning()) {
                 application.start();

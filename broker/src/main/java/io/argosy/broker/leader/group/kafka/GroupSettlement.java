@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -116,12 +117,17 @@ final class GroupSettlement {
         return postponed;
     }
 
-    /** Returns whether a member may have got an offset from the copy that the host's offset does not confirm. */
-    boolean invalidatesMembers() {
+    /**
+     * Returns whether a member may have got an offset from the copy that the host's offset does not confirm.
+     *
+     * @param lacksPart tests whether the host has yet to get partitions, which can come with start offsets
+     */
+    boolean invalidatesMembers(BooleanSupplier lacksPart) {
         if (!status.orElse(CopyStatus.NEW).marked()) {
             return false;
         }
         return isOversized()
+                || lacksPart.getAsBoolean()
                 || Stream.concat(copied.keySet().stream(), hosted.keySet().stream())
                         .anyMatch(key -> latestOf(copied, key) != latestOf(hosted, key));
     }

@@ -31,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,12 +65,8 @@ final class HostCopy {
         this.loader = new OffsetCopyLoader(host, context, link, writer);
     }
 
-    /**
-     * Follows the host's state. Call it about once a second.
-     *
-     * @param hasPartitions tests whether a partition map still names a broker group
-     */
-    void poll(ClusterView view, Predicate<String> hasPartitions) {
+    /** Follows the host's state. Call it about once a second. */
+    void poll(ClusterView view) {
         Optional<Peer> peer = peerIn(view);
         boolean responds = responds(view);
         if (responds) {
@@ -86,9 +81,15 @@ final class HostCopy {
             loader.update(peer.orElseThrow());
         } else if (isReplaced(view)) {
             loader.discard(/* replaced= */ true);
-        } else if (isRemoved(view) && name().filter(hasPartitions.negate()).isPresent()) {
+        } else if (isRemoved(view) && isObsolete()) {
             loader.discard(/* replaced= */ false);
         }
+    }
+
+    /** The copy of a removed host serves the consumers of its topics for as long as a partition map names it. */
+    private boolean isObsolete() {
+        Optional<String> name = name();
+        return name.isPresent() && context.topicsMappedTo(name.get()).findAny().isEmpty();
     }
 
     /** Returns the host's name; empty if there is no stored copy. */

@@ -2,7 +2,6 @@ package io.argosy.broker.leader.group.kafka;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.ClusterView;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.TopicLocation;
@@ -35,16 +34,7 @@ final class OffsetCopies {
     void poll() {
         ClusterView view = context.cluster().view();
         view.peers().forEach(peer -> of(peer.listing().uuid()));
-        copies.values().forEach(copy -> copy.poll(view, name -> hasPartitions(view, name)));
-    }
-
-    /** The copy of a forgotten host serves the consumers of its topics until it is replaced. */
-    private boolean hasPartitions(ClusterView view, String brokerGroup) {
-        Stream<HostedTopic> own =
-                context.progress().context().topics().all().stream().map(HostedTopic::of);
-        return Stream.concat(own, view.peers().stream().flatMap(peer -> peer.topics().values().stream()))
-                .flatMap(topic -> topic.partitionMap().stream())
-                .anyMatch(map -> map.groups().contains(brokerGroup));
+        copies.values().forEach(copy -> copy.poll(view));
     }
 
     /** Returns the copy that serves the members of a consumer group instead of the partition's host. */
@@ -54,12 +44,17 @@ final class OffsetCopies {
         }
         // The part is unknown if its host was forgotten, or has been down since this process started.
         Optional<Part> part = location.partOf(partition);
-        Stream<HostCopy> candidates = part.isPresent()
-                ? part.get().peerUuid().map(this::of).stream()
-                : named(location.map().orElseThrow().groupOf(partition));
+        Stream<HostCopy> candidates =
+                part.isPresent() ? part.get().peerUuid().map(this::of).stream() : byMap(view, location, partition);
         return candidates
                 .filter(copy -> copy.isServing(view) && copy.statusOf(group).servesMembers())
                 .findFirst();
+    }
+
+    /** A host that has reported without its part can get it later, together with start offsets that the copy lacks. */
+    private Stream<HostCopy> byMap(ClusterView view, TopicLocation location, int partition) {
+        String host = location.map().orElseThrow().groupOf(partition);
+        return view.mayHost(host, location.name()) ? named(host) : Stream.empty();
     }
 
     private Stream<HostCopy> named(String name) {

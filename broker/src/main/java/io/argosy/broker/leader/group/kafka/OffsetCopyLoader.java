@@ -185,13 +185,18 @@ final class OffsetCopyLoader {
         });
     }
 
+    private boolean lacksPart(Peer peer) {
+        return context.topicsMappedTo(peer.listing().name())
+                .anyMatch(topic -> !peer.topics().containsKey(topic));
+    }
+
     /** The mark holds back the requests of a consumer group, so it is deleted only after the members. */
     private CompletableFuture<Void> settle(Peer peer, List<GroupSettlement> differences) {
         List<GroupSettlement> ready =
                 differences.stream().filter(each -> !each.isPostponed()).toList();
         hasPostponed |= ready.size() < differences.size();
         List<String> invalidated = ready.stream()
-                .filter(GroupSettlement::invalidatesMembers)
+                .filter(each -> each.invalidatesMembers(() -> lacksPart(peer)))
                 .map(each -> each.group)
                 .toList();
         return context.members()
