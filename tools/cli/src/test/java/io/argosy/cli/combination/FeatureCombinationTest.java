@@ -121,8 +121,8 @@ class FeatureCombinationTest {
         verifyScript(
                 mapped,
                 "send with Kafka, send to the spread topic with Argosy, dead-letter in one broker group,"
-                        + " stop a participant, use the spread topic with Kafka, dead-letter in one broker group,"
-                        + " restore, dead-letter in one broker group, stop a participant,"
+                        + " restart a consumer while a participant is down, use the spread topic with Kafka, dead-letter in one broker group,"
+                        + " restore, dead-letter in one broker group, restart a consumer while a participant is down,"
                         + " use the spread topic with Kafka");
     }
 

@@ -156,6 +156,11 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     TOPIC_EXISTS.and(IS_MAPPED),
                     (scenario, random) ->
                             Outages.stopBrokerGroup(scenario, random, pick(random, scenario.layout.participants()))),
+            new Operation(
+                    "restart a consumer while a participant is down",
+                    2,
+                    TOPIC_EXISTS.and(IS_MAPPED),
+                    Outages::restartConsumer),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),
             new Operation("restore", 1, scenario -> true, AdminOperations::restore),
             new Operation("hand over", 1, scenario -> true, AdminOperations::handOver));

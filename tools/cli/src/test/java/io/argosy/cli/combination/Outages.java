@@ -33,6 +33,16 @@ final class Outages {
         return stopBrokerGroup(scenario, random, group, (kafka, healthyQueues) -> {});
     }
 
+    /** Takes over ten seconds, because the coordinator waits that long before it uses its copy of the offsets. */
+    static String restartConsumer(Scenario scenario, RandomGenerator random) throws Exception {
+        String participant = pick(random, scenario.layout.participants());
+        var consumer = new RestartedConsumer(scenario, random);
+        consumer.commitBeforeOutageOf(participant);
+        String description = stopBrokerGroup(scenario, random, participant, consumer::readDuringOutage);
+        consumer.verifyOffsetsAfterOutage();
+        return description + " " + consumer;
+    }
+
     /** @param furtherCheck gets new clients, which have no metadata from before the outage, and the healthy queues */
     private static String stopBrokerGroup(
             Scenario scenario,
