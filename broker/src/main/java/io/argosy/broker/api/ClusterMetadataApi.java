@@ -68,6 +68,19 @@ public interface ClusterMetadataApi {
         return CompletableFuture.completedFuture(null);
     }
 
+    /**
+     * Like {@link #prepareTopics}, for the offset lookup of a consumer, whose offsets must refer to the same queues when it
+     * fetches. It also pins topics of other broker groups, and needs the permission to read.
+     */
+    default CompletableFuture<?> pinForConsumer(Caller caller, Supplier<Stream<String>> topics, Executor executor) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Returns whether {@link #pinForConsumer} has not pinned the topic yet, so that the consumer must retry its lookup. */
+    default boolean awaitsPinForConsumer(Caller caller, String topic) {
+        return false;
+    }
+
     /** Brings {@link #partitionsForLookups} up to date for these topics. Changes nothing; otherwise like {@link #prepareTopics}. */
     default CompletableFuture<?> prepareLookups(Caller caller, Supplier<Stream<String>> topics, Executor executor) {
         return CompletableFuture.completedFuture(null);

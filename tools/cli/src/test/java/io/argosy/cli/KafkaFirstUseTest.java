@@ -12,8 +12,12 @@ import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.client.QueueRef;
+import io.argosy.embedded.topology.Topology;
 import io.argosy.raft.LogEntry;
 import io.argosy.server.remoting.ProducerQueueList;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.PartitionMap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,9 +27,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -48,6 +54,11 @@ final class KafkaFirstUseTest extends GrowingCluster {
     private static final String DLQ = "%DLQ%billing";
 
     private Admin admin;
+
+    @Override
+    Topology withSettings(Topology topology) {
+        return topology.withSetting("trace.enabled", "true");
+    }
 
     @BeforeAll
     void connect() throws IOException {
@@ -112,6 +123,38 @@ final class KafkaFirstUseTest extends GrowingCluster {
             consumer.commitSync();
         }
         assertThat(runForJson("group describe " + protocol).get("lag").asLong()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"committed", "end"})
+    @Order(2)
+    void offsetThatAConsumerHasLookedUpSurvivesAGrowth(String lookup) throws Exception {
+        String topic = "lookup-" + lookup;
+        createTopic(topic + " --queues 2 --groups 2");
+        await().until(() -> queuesOf(topic).size() == 2);
+        runOk("g1", "produce " + topic + " --queue 1 -m read");
+        runOk("g1", "group create " + topic);
+        runOk("g1", "group seek " + topic + " " + topic + " --to-latest");
+        var partition = new TopicPartition(topic, 1);
+        var named = new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(partition));
+        assertThat(admin.listConsumerGroupOffsets(Map.of(topic, named))
+                        .partitionsToOffsetAndMetadata()
+                        .get())
+                .containsKey(partition);
+        assertThat(isPinned(topic)).isFalse();
+
+        try (var consumer = newConsumer(topic, "enable.auto.commit", "false")) {
+            long offset = lookup.equals("end")
+                    ? requireNonNull(consumer.endOffsets(List.of(partition)).get(partition))
+                    : requireNonNull(consumer.committed(Set.of(partition)).get(partition))
+                            .offset();
+            runOk("g1", "produce " + topic + " --queue 1 -m unread");
+            runOk("g1", "topic alter " + topic + " --queues 4");
+
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, offset);
+            assertThat(poll(consumer, 1)).containsExactly("1 unread");
+        }
     }
 
     @Test
@@ -215,6 +258,45 @@ final class KafkaFirstUseTest extends GrowingCluster {
 
         followRemedy("topic alter --unpin --force --broker-group g2 orphan");
         assertThat(readFromStart("orphan", 1)).containsExactly("0 kept");
+    }
+
+    @Test
+    @Order(5)
+    void diagnosisOfACompactedPartWithoutAnOwnerKeepsItsMessages() throws Exception {
+        runOk("g1", "topic create table --queues 1 --cleanup-policy compact --broker-group g2");
+        runOk("g1", "produce table --key apple -m kept");
+        var map = PartitionMap.of(new UUID(2, 2), List.of("g1", "g2"));
+        var settings = TopicSettings.NONE.withPartitionMap(map);
+        propose("g2", new ConfigureTopic(1, "table", settings.withPinned(Optional.of(true))));
+
+        followRemedy("topic alter --unpin --force --broker-group g2 table");
+        await().untilAsserted(() -> runOk("g1", "topic alter --pin table"));
+        assertThat(readFromStart("table", 1)).containsExactly("0 kept");
+    }
+
+    @Test
+    @Order(6)
+    void consumerReadsTheTracesOfAllBrokerGroups() throws Exception {
+        String traces = ResourceNames.TRACE_TOPIC;
+        storeTrace("g2");
+        try (var consumer = newConsumer("tracer", "auto.offset.reset", "earliest", "metadata.max.age.ms", "200")) {
+            consumer.subscribe(List.of(traces));
+            assertThat(poll(consumer, 1)).containsExactly("0 trace-of-g2");
+            consumer.commitSync();
+            storeTrace("g1");
+            assertThat(poll(consumer, 1)).containsExactly("1 trace-of-g1");
+        }
+        assertThat(run("cluster status -o json").out()).doesNotContain("PINNED_TOPIC_SPLIT", "PART_");
+    }
+
+    /** Sends as a remoting client does, so that the broker group creates its own trace topic. */
+    private void storeTrace(String brokerGroup) throws IOException {
+        int port = requireNonNull(brokers.get(brokerGroup)).clientAddress().port();
+        try (var socket = new RemotingSocket(port, "", "")) {
+            var fields = RemotingSocket.sendRequestFields(ResourceNames.TRACE_TOPIC);
+            var response = socket.call(RequestCode.SEND.number(), fields, "trace-of-" + brokerGroup);
+            assertThat(response.code()).as(response.remark()).isZero();
+        }
     }
 
     @Test

@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>An unpinned copy in the place of a part becomes that part, as after a restore to a time before the pin.
  *   <li>Any other copy of a dead-letter, retry or trace topic is appended.
- *   <li>A missing part of such a topic is created empty, so that no partition is renumbered.
- *   <li>A part of such a topic whose owner has none is unpinned, and the next use maps the remaining copies.
+ *   <li>A missing part of such a topic is created empty, so that no partition is renumbered. The owner gets its own back
+ *       through the {@link OwnerSuccession}.
+ *   <li>A part of such a topic is unpinned only if clients use another map, which then appends it.
  * </ul>
  */
 final class CopyAdopter {
@@ -50,7 +53,7 @@ final class CopyAdopter {
     private final BrokerGroupCluster cluster;
     private final BrokerGroupCluster.Dependencies broker;
     private final PartReconciler reconciler;
-    private Map<Integer, Long> incompleteSinceNanos = Map.of();
+    private Map<UUID, Long> incompleteSinceNanos = Map.of();
     private CompletableFuture<?> pass = completedFuture(null);
 
     CopyAdopter(BrokerGroupCluster cluster, BrokerGroupCluster.Dependencies broker, PartReconciler reconciler) {
@@ -72,7 +75,7 @@ final class CopyAdopter {
         if (!pass.isDone()) {
             return;
         }
-        Map<Integer, Long> earlier = incompleteSinceNanos;
+        Map<UUID, Long> earlier = incompleteSinceNanos;
         incompleteSinceNanos = new HashMap<>();
         if (cluster.isAlone()
                 || !broker.leadership().view().isLeader()
@@ -80,27 +83,44 @@ final class CopyAdopter {
             return;
         }
         String own = broker.ownGroup().get().name();
-        long nowNanos = broker.timers().nanoTime();
+        ClusterView view = cluster.view();
+        // After a restore, any broker group can have a longer copy of the map.
+        if (view.unavailable().isPresent()) {
+            return;
+        }
         for (TopicView topic : broker.state().topics().topicsMatching(CopyAdopter::canHaveCopies)) {
-            Step step = nextStep(topic, own, cluster.view());
-            if (step.followsDeletion) {
-                long sinceNanos = earlier.getOrDefault(topic.topicId(), nowNanos);
-                incompleteSinceNanos.put(topic.topicId(), sinceNanos);
-                if (nowNanos - sinceNanos < DELETION_WAIT.toNanos()) {
-                    continue;
-                }
-            }
-            if (step.action != Action.NONE) {
-                pass = pass.thenCompose(done -> confirmAndTake(topic, own, step))
-                        .exceptionally(failure -> {
-                            log.info(
-                                    "a copy of a topic is not adopted yet topic={} cause={}",
-                                    topic.name(),
-                                    failure.toString());
-                            return null;
-                        });
+            Step step = nextStep(topic, own, view);
+            if (step.action != Action.NONE && (!step.followsDeletion || hasWaited(step.map.topicUuid(), earlier))) {
+                addToPass(topic.name(), () -> confirmAndTake(topic, own, step));
             }
         }
+        OwnerSuccession succession = reconciler.succession();
+        succession.ownerlessInternalTopics(view, own).forEach((uuid, name) -> {
+            if (hasWaited(uuid, earlier)) {
+                addToPass(name, () -> succession.adopt(uuid, name));
+            }
+        });
+    }
+
+    /** Records that the topic is incomplete, and returns whether it has been for {@link #DELETION_WAIT}. */
+    private boolean hasWaited(UUID topic, Map<UUID, Long> earlier) {
+        long nowNanos = broker.timers().nanoTime();
+        long sinceNanos = earlier.getOrDefault(topic, nowNanos);
+        incompleteSinceNanos.put(topic, sinceNanos);
+        return nowNanos - sinceNanos >= DELETION_WAIT.toNanos();
+    }
+
+    private void addToPass(String topic, Supplier<CompletableFuture<?>> step) {
+        pass = pass.thenCompose(done -> step.get()).exceptionally(failure -> {
+            log.info("a copy of a topic is not adopted yet topic={} cause={}", topic, failure.toString());
+            return null;
+        });
+    }
+
+    /** Appends partitions until the broker group has one for each queue of its copy. */
+    static PartitionMap withQueues(PartitionMap map, String group, int queueCount) {
+        int added = queueCount - map.partitionsOf(group).size();
+        return added > 0 ? map.grownTo(map.size() + added, List.of(group), group::equals) : map;
     }
 
     private static boolean canHaveCopies(TopicView topic) {
@@ -109,7 +129,8 @@ final class CopyAdopter {
 
     private CompletableFuture<Void> confirmAndTake(TopicView topic, String own, Step step) {
         return reconciler.survey(topic.name(), topic.clusterWideSettings()).thenCompose(round -> {
-            if (!nextStep(topic, own, round.view()).equals(step)) {
+            if (round.view().unavailable().isPresent()
+                    || !nextStep(topic, own, round.view()).equals(step)) {
                 return completedFuture(null);
             }
             if (step.action == Action.UNPIN) {
@@ -122,6 +143,7 @@ final class CopyAdopter {
         });
     }
 
+    /** @param view has only responsive broker groups */
     private Step nextStep(TopicView topic, String own, ClusterView view) {
         PartitionMap map = topic.partitionMap()
                 .orElseGet(() -> PartitionMap.of(
@@ -129,20 +151,15 @@ final class CopyAdopter {
                                 .orElseThrow(),
                         Collections.nCopies(topic.queueCount(), own)));
         Step none = new Step(Action.NONE, map, false);
-        // After a restore, any broker group can have a longer copy of the map.
-        if (view.unavailable().isPresent()) {
-            return none;
-        }
         Map<String, Optional<HostedTopic>> copies = new TreeMap<>();
         for (Peer peer : view.peers()) {
             copies.put(peer.listing().name(), Optional.ofNullable(peer.topics().get(topic.name())));
         }
         boolean isInternal = ResourceNames.isInternalTopic(topic.name());
         if (!map.owner().equals(own)) {
-            Optional<HostedTopic> ofOwner = copies.getOrDefault(map.owner(), Optional.empty());
-            boolean isOrphan = copies.containsKey(map.owner())
-                    && !ofOwner.map(HostedTopic::pinned).orElse(false);
-            return isInternal && isOrphan ? new Step(Action.UNPIN, map, true) : none;
+            TopicLocation location = cluster.locate(topic.name(), view);
+            boolean isReplaced = location.isServed() && !location.hasLocalPart();
+            return isInternal && isReplaced ? new Step(Action.UNPIN, map, true) : none;
         }
         boolean isSettled = map.pending() == Operation.NONE
                 && map.visibleCount() == map.size()
@@ -169,11 +186,11 @@ final class CopyAdopter {
                 }
             } else if (partitions == copy.queueCount()) {
                 adopts |= !copy.excludesAutomaticMap();
-            } else if (isInternal && partitions == 0) {
-                wanted = wanted.grownTo(wanted.size() + copy.queueCount(), List.of(group), group::equals);
+            } else if (isInternal) {
+                wanted = withQueues(wanted, group, copy.queueCount());
                 adopts = true;
             } else if (partitions > 0) {
-                return new Step(isInternal ? Action.UNPIN : Action.NONE, map, isInternal);
+                return new Step(Action.NONE, map, false);
             }
         }
         return new Step(adopts || lacksPart ? Action.ADOPT : Action.NONE, wanted, lacksPart);

@@ -4,11 +4,13 @@ import static io.argosy.broker.leader.cluster.PartError.rejectIf;
 import static io.argosy.broker.leader.cluster.PartError.retryIf;
 import static io.argosy.broker.state.command.ChangePart.Action.STORE;
 
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.PartError.Kind;
 import io.argosy.broker.leader.cluster.PartHost.Response;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,14 +34,22 @@ record OwnerSuccession(TopicTable topics, PartSurveys surveys, Predecessors pred
 
     /** Returns the names of the topics to adopt, by UUID. An owner that has lost nothing lacks only topics that it has deleted. */
     Map<UUID, String> ownerlessTopics(ClusterView view, String own) {
+        return predecessors.mayHaveLostChanges()
+                ? missingTopics(view, own, name -> !ResourceNames.isInternalTopic(name))
+                : Map.of();
+    }
+
+    /** Any owner can lack one of these, because it may delete its part alone. The {@link CopyAdopter} decides when to adopt them. */
+    Map<UUID, String> ownerlessInternalTopics(ClusterView view, String own) {
+        return missingTopics(view, own, ResourceNames::isInternalTopic);
+    }
+
+    private Map<UUID, String> missingTopics(ClusterView view, String own, Predicate<String> selected) {
         Map<UUID, String> names = new TreeMap<>();
-        if (!predecessors.mayHaveLostChanges()) {
-            return names;
-        }
         for (Peer peer : view.peers()) {
             peer.topics()
                     .forEach((name, copy) -> copy.partitionMap().ifPresent(map -> {
-                        if (map.owner().equals(own) && isMissing(name, map)) {
+                        if (map.owner().equals(own) && selected.test(name) && isMissing(name, map)) {
                             names.put(map.topicUuid(), name);
                         }
                     }));
@@ -46,13 +57,9 @@ record OwnerSuccession(TopicTable topics, PartSurveys surveys, Predecessors pred
         return names;
     }
 
-    /**
-     * A topic that is still pinned here gets its map back from the reconciler. An internal topic is left to the {@link CopyAdopter},
-     * because its owner may delete its part alone.
-     */
+    /** A topic that is still pinned here gets its map back from the reconciler. */
     private boolean isMissing(String name, PartitionMap map) {
-        return !ResourceNames.isInternalTopic(name)
-                && topics.parts().find(map.topicUuid()).isEmpty()
+        return topics.parts().find(map.topicUuid()).isEmpty()
                 && topics.topic(name).filter(TopicView::pinned).isEmpty();
     }
 
@@ -73,8 +80,24 @@ record OwnerSuccession(TopicTable topics, PartSurveys surveys, Predecessors pred
             round.rivals(map)
                     .forEach((group, rival) ->
                             rejectIf(rival.pinned(), "broker group " + group + " has another topic of this name"));
-            return round.inspect(round.listedPeersOf(map), map).thenCompose(parts -> store(round, map, parts));
+            return round.inspect(round.listedPeersOf(map), map)
+                    .thenCompose(parts -> store(round, withQueuesOfCopies(round, map), parts));
         });
+    }
+
+    /** The copies of an internal topic become its parts, even if they were re-created with more queues. */
+    private PartitionMap withQueuesOfCopies(PartRound round, PartitionMap map) {
+        if (!ResourceNames.isInternalTopic(round.name())) {
+            return map;
+        }
+        Map<String, HostedTopic> copies = round.rivals(map);
+        topics.topic(round.name()).ifPresent(own -> copies.put(round.own(), HostedTopic.of(own)));
+        copies.keySet().retainAll(map.groups());
+        PartitionMap grown = map;
+        for (var copy : copies.entrySet()) {
+            grown = CopyAdopter.withQueues(grown, copy.getKey(), copy.getValue().queueCount());
+        }
+        return grown;
     }
 
     private CompletableFuture<?> store(PartRound round, PartitionMap map, Map<String, Response> parts) {
@@ -100,7 +123,9 @@ record OwnerSuccession(TopicTable topics, PartSurveys surveys, Predecessors pred
         }
         int queueCount = map.partitionsOf(round.own()).size();
         rejectIf(
-                copy.pinned() || copy.type() != TopicType.NORMAL || copy.queueCount() != queueCount,
+                copy.pinned()
+                        || copy.type() != TopicType.NORMAL
+                        || !PartTable.canBecomePart(copy.name(), copy.queueCount(), queueCount),
                 "this broker group has another topic of this name, which is not an unpinned normal topic with "
                         + queueCount + " queues");
         return copy.topicId();

@@ -63,6 +63,10 @@ final class PartReconciler {
         this.succession = new OwnerSuccession(topics, surveys, new Predecessors(cluster, broker));
     }
 
+    OwnerSuccession succession() {
+        return succession;
+    }
+
     /** Starts a pass over the topics that differ from the latest survey. Call it from one thread. */
     void poll() {
         if (!pass.isDone()

@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.ChangePart.Action;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
@@ -113,7 +114,9 @@ record PartRound(
     private int adoptedId(PartitionMap map, String group) {
         HostedTopic copy = map.pending() == Operation.ADOPT ? copies().get(group) : null;
         int queueCount = map.partitionsOf(group).size();
-        return copy != null && !copy.pinned() && copy.queueCount() == queueCount ? copy.topicId() : 0;
+        return copy != null && !copy.pinned() && PartTable.canBecomePart(name, copy.queueCount(), queueCount)
+                ? copy.topicId()
+                : 0;
     }
 
     /** Returns the other broker groups whose part does not have this map. */

@@ -65,6 +65,16 @@ public record TopicLocation(String name, List<Part> parts, Optional<PartitionMap
         return !parts.isEmpty() && parts.get(0).topic.pinned();
     }
 
+    /** Returns whether the topic exists, and a further copy or queue can still renumber its partitions. */
+    public boolean canBeRenumbered() {
+        return !parts.isEmpty() && !isServed();
+    }
+
+    /** Returns the broker group of partition 0. The topic must exist. */
+    public String owner() {
+        return map.map(PartitionMap::owner).orElseGet(() -> parts.get(0).brokerGroup);
+    }
+
     /** Returns whether the topic is spread, and not all of its broker groups are known to store its map yet. */
     public boolean isProvisional() {
         return map.isPresent() && !isPinned();

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Asks a broker group to survey the others, and then to store the provisional maps that it would own (ADR 126).
+ * Asks a broker group to survey the others, and then to pin the topics whose partition 0 it has (ADR 126).
  *
  * @param topicsToMap the sender has checked that the client may use these topics
  * @param client for the audit log

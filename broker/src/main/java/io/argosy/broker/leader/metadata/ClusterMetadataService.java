@@ -89,7 +89,8 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         this.uuids = new TopicUuidIndex(topics, cluster::ownUuid);
         this.synchronizer =
                 new MetadataSynchronizer(dependencies.leadership, dependencies.leaders, topics, dependencies.timers);
-        this.mapper = new SpreadTopicMapper(cluster, dependencies.leadership, dependencies.pinner, this::locator);
+        this.mapper =
+                new SpreadTopicMapper(cluster, dependencies.leadership, topics, dependencies.pinner, this::locator);
         cluster.serveTopicPreparations(mapper::serve);
     }
 
@@ -439,7 +440,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                 .disabledReason(Feature.KAFKA_PROTOCOL)
                 .map(reason -> new BrokerError(ErrorCode.UNSUPPORTED, reason));
         if (error.isEmpty()) {
-            var unused = dependencies.pinner.pin(caller, topic.get());
+            var unused = dependencies.pinner.pin(TopicPinner.describe(caller), topic.get());
         }
         return error;
     }
@@ -450,18 +451,28 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         if (unsettled.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        // Only a survey that begins after a topic's creation proves that no other broker group can pin its name.
-        List<TopicView> existing =
-                unsettled.stream().flatMap(name -> topics.topic(name).stream()).toList();
-        return cluster.announce()
-                .thenComposeAsync(
-                        view -> CompletableFuture.allOf(existing.stream()
-                                        .filter(topic -> mayPin(view, topic))
-                                        .map(topic -> dependencies.pinner.pin(caller, topic))
-                                        .toArray(CompletableFuture[]::new))
-                                .thenComposeAsync(
-                                        pinned -> mapper.map(TopicPinner.describe(caller), unsettled, view), executor),
-                        executor);
+        return mapper.pin(TopicPinner.describe(caller), unsettled, TopicLocation::isProvisional, executor);
+    }
+
+    @Override
+    public CompletableFuture<?> pinForConsumer(Caller caller, Supplier<Stream<String>> names, Executor executor) {
+        List<String> unsettled = unsettled(names, name -> pinsForConsumer(caller, name));
+        return unsettled.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : mapper.pin(TopicPinner.describe(caller), unsettled, TopicLocation::canBeRenumbered, executor);
+    }
+
+    @Override
+    public boolean awaitsPinForConsumer(Caller caller, String topic) {
+        List<String> unsettled = unsettled(() -> Stream.of(topic), name -> pinsForConsumer(caller, name));
+        return !unsettled.isEmpty() && locator(cluster.view()).locate(topic).canBeRenumbered();
+    }
+
+    private boolean pinsForConsumer(Caller caller, String topic) {
+        ClientAuthorizer authorizer = dependencies.authorizer;
+        return locator(cluster.view()).mapsOnFirstUse()
+                && authorizer.identityError(caller.identity()).isEmpty()
+                && authorizer.mayRead(caller.identity().user(), topic);
     }
 
     @Override
@@ -499,15 +510,6 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         return location.isServed()
                 && (location.hasLocalPart()
                         || topics.topic(name).filter(TopicView::pinned).isEmpty());
-    }
-
-    private boolean mayPin(ClusterView view, TopicView topic) {
-        Optional<TopicView> current = topics.topic(topic.topicId()).filter(now -> !now.pinned());
-        TopicLocation location = locator(view).locate(topic.name());
-        return current.isPresent()
-                && location.hasLocalPart()
-                && !location.isProvisional()
-                && cluster.ownUuid().filter(view::isKnownToAll).isPresent();
     }
 
     private boolean mayUse(Caller caller, String topic) {

@@ -11,6 +11,7 @@ import io.argosy.broker.leader.cluster.TopicLocation.Part;
 import io.argosy.broker.leader.cluster.TopicLocator;
 import io.argosy.broker.leader.cluster.TopicPreparation;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PassedOnBy;
 import java.util.ArrayList;
@@ -19,17 +20,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the provisional map of a spread topic stored at a Kafka client's first use (ADR 126). The client can reach any broker group,
+ * Has a topic pinned at a Kafka client's first use, which stores the provisional map of a spread one (ADR 126). The client can reach any broker group,
  * which asks that of partition 0. No future fails: a request that still finds no map gets a retriable error. Thread-safe.
  */
 record SpreadTopicMapper(
         BrokerGroupCluster cluster,
         LeadershipView leadership,
+        TopicCatalog topics,
         TopicPinner pinner,
         Function<ClusterView, TopicLocator> locators) {
     private static final Logger log = LoggerFactory.getLogger(SpreadTopicMapper.class);
@@ -37,15 +41,53 @@ record SpreadTopicMapper(
     /** The client's retry maps the remaining topics. */
     private static final int TOPICS_PER_REQUEST_MAX = 100;
 
-    /** Maps those of the topics that are provisional in the view. The future completes once the next view shows the result. */
-    CompletableFuture<?> map(PassedOnBy client, List<String> names, ClusterView view) {
+    /**
+     * Pins the topics that only this broker group has, and then those of the others that are selected. The future completes once
+     * the view shows the result.
+     */
+    CompletableFuture<?> pin(
+            PassedOnBy client, List<String> names, Predicate<TopicLocation> selected, Executor executor) {
+        return pinLocalTopics(client, names, executor)
+                .thenComposeAsync(view -> pinThroughOwners(client, names, selected, view), executor);
+    }
+
+    /** Returns a future of the new view, which completes once the attempts have ended. */
+    private CompletableFuture<ClusterView> pinLocalTopics(PassedOnBy client, List<String> names, Executor executor) {
+        // Only a survey that begins after a topic's creation proves that no other broker group can pin its name.
+        List<TopicView> existing =
+                names.stream().flatMap(name -> topics.topic(name).stream()).toList();
+        return cluster.announce()
+                .thenComposeAsync(
+                        view -> {
+                            List<CompletableFuture<?>> attempts = new ArrayList<>();
+                            for (TopicView topic : existing) {
+                                if (mayPinAlone(view, topic)) {
+                                    attempts.add(pinner.pin(client, topic));
+                                }
+                            }
+                            return allOf(attempts).thenApply(done -> view);
+                        },
+                        executor);
+    }
+
+    private boolean mayPinAlone(ClusterView view, TopicView topic) {
+        Optional<TopicView> current = topics.topic(topic.topicId()).filter(now -> !now.pinned());
+        TopicLocation location = locators.apply(view).locate(topic.name());
+        return current.isPresent()
+                && location.hasLocalPart()
+                && !location.isProvisional()
+                && cluster.ownUuid().filter(view::isKnownToAll).isPresent();
+    }
+
+    private CompletableFuture<?> pinThroughOwners(
+            PassedOnBy client, List<String> names, Predicate<TopicLocation> selected, ClusterView view) {
         Map<String, List<String>> namesByOwner = new TreeMap<>();
         names.stream()
                 .map(locators.apply(view)::locate)
-                .filter(TopicLocation::isProvisional)
+                .filter(selected)
                 .limit(TOPICS_PER_REQUEST_MAX)
                 .forEach(location -> namesByOwner
-                        .computeIfAbsent(location.map().orElseThrow().owner(), owner -> new ArrayList<>())
+                        .computeIfAbsent(location.owner(), owner -> new ArrayList<>())
                         .add(location.name()));
         if (namesByOwner.isEmpty()) {
             return completedFuture(null);
@@ -87,7 +129,8 @@ record SpreadTopicMapper(
             return CompletableFuture.failedFuture(
                     BrokerError.retryLater("this replica does not serve the addressed broker group"));
         }
-        return cluster.announce().thenCompose(view -> mapOwn(request.client(), request.topicsToMap(), view));
+        return pinLocalTopics(request.client(), request.topicsToMap(), Runnable::run)
+                .thenCompose(view -> mapOwn(request.client(), request.topicsToMap(), view));
     }
 
     private CompletableFuture<Void> mapOwn(PassedOnBy client, List<String> names, ClusterView view) {
@@ -99,7 +142,7 @@ record SpreadTopicMapper(
             if (topic != null
                     && attempts.size() < TOPICS_PER_REQUEST_MAX
                     && location.isProvisional()
-                    && location.map().orElseThrow().owner().equals(locator.ownGroup())) {
+                    && location.owner().equals(locator.ownGroup())) {
                 attempts.add(pinner.map(client, topic, () -> cluster.maps().pin(topic)));
             }
         }

@@ -58,10 +58,9 @@ public final class TopicPinner {
     }
 
     /** Returns a future that completes when the attempt has ended, with or without a pin. */
-    CompletableFuture<Void> pin(Caller caller, TopicView topic) {
+    CompletableFuture<Void> pin(PassedOnBy client, TopicView topic) {
         var command = new ConfigureTopic(clock.millis(), topic.name(), TopicSettings.PIN);
-        return attempt(
-                describe(caller), topic, ended -> proposer.propose(command, outcome -> ended.accept(outcome.isDone())));
+        return attempt(client, topic, ended -> proposer.propose(command, outcome -> ended.accept(outcome.isDone())));
     }
 
     /** Like {@link #pin}, for a spread topic. {@code mapping} stores its partition map, or finishes an earlier attempt. */

@@ -122,7 +122,7 @@ public final class SendLimits {
     Optional<String> copyRejectionReason(TopicView holder, boolean isPaid) {
         String rejects =
                 "topic " + holder.name() + " rejects new messages, because undeletable messages fill the storage";
-        String advice = "; redrive or delete dead letters, or ask an operator to raise ";
+        String advice = "; redrive dead letters, or ask an operator to raise ";
         if (totalBytes + furtherReservedBytes >= totalBytesMax
                 && copies.bytes() > COPIES_RATIO_MIN * limits.limitBytes()) {
             return Optional.of(rejects + advice + "raft.maxBytes");
@@ -137,7 +137,7 @@ public final class SendLimits {
         if (!isPaid && copies.unpaidBytes() > UNPAID_RATIO_MAX * limits.limitBytes()) {
             return Optional.of(
                     "topic " + holder.name() + " accepts no more messages of topics that its consumer group does not"
-                            + " read in this broker group; redrive or delete its dead letters");
+                            + " read in this broker group; redrive its dead letters");
         }
         return Optional.empty();
     }

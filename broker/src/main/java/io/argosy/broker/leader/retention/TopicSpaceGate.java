@@ -144,7 +144,7 @@ public final class TopicSpaceGate implements WriteGate {
         }
         return Optional.of("undeletable messages fill the storage, and a redrive would add to them, because "
                 + deadLetters.get().name() + " keeps its messages forever or for another consumer group; let that"
-                + " consumer group read them, give the topic a --retention, or ask an operator to raise raft.maxBytes");
+                + " consumer group read them, or ask an operator to raise raft.maxBytes");
     }
 
     private Optional<String> ownRejectionReason(TopicView topic) {

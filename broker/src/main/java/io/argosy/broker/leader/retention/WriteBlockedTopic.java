@@ -84,15 +84,13 @@ public record WriteBlockedTopic(
         }
         if (topic.isCompacted() && cause != Cause.RESERVE) {
             return rejects + "it is compacted, and its messages fill its share of " + ByteSizes.format(limitBytes)
-                    + "; delete keys by sending only tombstones, "
-                    + (topic.compaction().minLag().isZero() ? "" : "lower its --min-compaction-lag, ")
-                    + "or ask an operator to raise " + more;
+                    + "; "
+                    + (topic.compaction().minLag().isZero() ? "" : "lower its --min-compaction-lag, or ")
+                    + "ask an operator to raise " + more + ". It still accepts sends of only tombstones";
         }
         if (topic.retainsForever() && cause != Cause.RESERVE) {
             return rejects + "it keeps its messages forever, and they fill its share of " + ByteSizes.format(limitBytes)
-                    + "; delete old ones with " + ShellQuoting.inSentence("argosy topic truncate " + quoted)
-                    + ", give the topic a --retention or --retention-bytes with --immediately, or ask an operator to raise "
-                    + more;
+                    + "; ask an operator to raise " + more;
         }
         Optional<String> shown =
                 group.filter(name -> Namespaces.prefixOf(name).equals(Namespaces.prefixOf(topic.name())));
@@ -141,8 +139,7 @@ public record WriteBlockedTopic(
     public String remedy() {
         return failedMessageTopic
                 .map(this::failedMessageRemedy)
-                .orElse(
-                        "wait until they are consumed, find them with 'argosy timer list' and 'argosy txn list' and cancel them");
+                .orElse("wait until they are consumed ('argosy timer list' and 'argosy txn list' show them)");
     }
 
     private boolean namesOtherNamespace(String holder) {
@@ -160,20 +157,18 @@ public record WriteBlockedTopic(
         if (otherReader.isPresent()) {
             String reader = otherReader.get();
             return "group " + reader + " has not read them in " + holder
-                    + ", so start its consumers, release them with "
+                    + ", so start its consumers (if it no longer needs them, release them with "
                     + ShellQuoting.inSentence("argosy group forget " + ShellQuoting.quoteLastArgument(reader) + " "
-                            + ShellQuoting.quote(holder));
+                            + ShellQuoting.quote(holder))
+                    + ")";
         }
-        String owner = ShellQuoting.quoteLastArgument(OriginProtection.groupOf(holder));
+        String owner = OriginProtection.groupOf(holder);
         if (ResourceNames.isRetryTopic(holder)) {
-            return "start more consumers of " + OriginProtection.groupOf(holder) + ", skip the retries with "
-                    + ShellQuoting.inSentence(
-                            "argosy group seek --to-latest " + owner + " " + ShellQuoting.quote(holder));
+            return "start more consumers of " + owner;
         }
-        String recover = topic.isCompacted()
-                ? "a compacted topic accepts no redrive, so send the values again"
-                : "redrive them with " + ShellQuoting.inSentence("argosy dlq redrive " + owner);
-        return recover + ", delete them with "
-                + ShellQuoting.inSentence("argosy topic truncate " + ShellQuoting.quoteLastArgument(holder));
+        return topic.isCompacted()
+                ? "a compacted topic accepts no redrive, so send the values again and wait until the dead letters expire"
+                : "redrive them with "
+                        + ShellQuoting.inSentence("argosy dlq redrive " + ShellQuoting.quoteLastArgument(owner));
     }
 }

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Handles the admin requests that change a partition map, on the leader. {@link PartitionMapOwner} executes them. */
 record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
@@ -60,7 +61,7 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
         boolean dryRun = request.getCheckReserveOnly();
         AlterTopicRequest asked = dryRun ? request.getPreview() : request;
         TopicView topic = broker.topics().topic(request.getName()).orElse(null);
-        boolean grows = asked.getPartitionCount() != 0 || asked.getPartitionGroupsCount() > 0;
+        boolean grows = grows(asked);
         if (topic == null || (dryRun && asked.getPin() && !topic.pinned())) {
             next.accept(request);
             return;
@@ -70,12 +71,51 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
                 && rejectsSettings(asked.toBuilder().setName(topic.name()).build(), topic, grows, call)) {
             return;
         }
+        if (!unpins || !hasKeysInSeveralGroups(topic)) {
+            changeMap(request, topic, call, next);
+            return;
+        }
+        // Nothing else keeps the messages of a part without an owner, or of a copy beside the map.
+        after(call, maps().isOrphan(topic), isOrphan -> {
+            if (isOrphan || hasCopyBesideMap(topic)) {
+                changeMap(request, topic, call, next);
+            } else {
+                call.end(AdminResponses.failedPrecondition(
+                        "a compacted topic with partitions on several broker groups cannot be unpinned"));
+            }
+        });
+    }
+
+    private static boolean grows(AlterTopicRequest asked) {
+        return asked.getPartitionCount() != 0 || asked.getPartitionGroupsCount() > 0;
+    }
+
+    private static boolean hasKeysInSeveralGroups(TopicView part) {
+        return part.isCompacted() && part.partitionMap().orElseThrow().groups().size() > 1;
+    }
+
+    private boolean hasCopyBesideMap(TopicView part) {
+        var uuid = part.partitionMap().map(PartitionMap::topicUuid);
+        return cluster().view().peers().stream()
+                .flatMap(peer -> Stream.ofNullable(peer.topics().get(part.name())))
+                .anyMatch(copy ->
+                        !copy.partitionMap().map(PartitionMap::topicUuid).equals(uuid));
+    }
+
+    private void changeMap(
+            AlterTopicRequest request,
+            TopicView topic,
+            AdminCall<AlterTopicResponse> call,
+            Consumer<AlterTopicRequest> next) {
+        boolean dryRun = request.getCheckReserveOnly();
+        AlterTopicRequest asked = dryRun ? request.getPreview() : request;
+        boolean grows = grows(asked);
         String user = call.caller().user();
         List<String> groups = asked.getPartitionGroupsList();
         boolean onlyPinned = topic.pinned() && topic.partitionMap().isEmpty();
         if (request.getPin() && !dryRun) {
             pin(request, topic, grows, call, next);
-        } else if (unpins && !dryRun) {
+        } else if (asked.getUnpin() && topic.partitionMap().isPresent() && !dryRun) {
             after(call, unpin(request, topic, call), done -> next.accept(request));
         } else if (grows && onlyPinned && groups.stream().allMatch(broker.groupName()::equals)) {
             var local = asked.toBuilder().setQueueCount(asked.getPartitionCount());
@@ -98,14 +138,9 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
 
     /** A change of the map cannot be undone, so the rest of the request is validated first. */
     private static boolean rejectsSettings(AlterTopicRequest asked, TopicView topic, boolean grows, AdminCall<?> call) {
-        boolean splitsKeys = asked.getUnpin()
-                && topic.isCompacted()
-                && topic.partitionMap().filter(map -> map.groups().size() > 1).isPresent();
         var mixed = Optional.of("a request that adds partitions cannot also set the queue count or unpin the topic");
-        var compacted = Optional.of("a compacted topic with partitions on several broker groups cannot be unpinned");
         return call.rejectIfInvalid(mixed.filter(any -> grows && (asked.getUnpin() || asked.getQueueCount() != 0)))
                 || call.rejectIfInvalid(TopicHandler.findLimitViolation(asked, Optional.of(topic)))
-                || call.rejectIfPreconditionFails(compacted.filter(any -> splitsKeys))
                 || TopicDeliveryChange.of(asked, Optional.of(topic)).rejects(call)
                 || TopicRetentionChange.of(asked).rejects(call);
     }

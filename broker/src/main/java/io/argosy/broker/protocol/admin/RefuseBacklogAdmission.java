@@ -38,9 +38,7 @@ record RefuseBacklogAdmission(
         return raises && appliesTo(changed)
                 ? checkBacklogFits(
                         dependencies.leader().backlogs().backlogOf(topic).withTopic(changed),
-                        changed.keepsAllWhenFull()
-                                ? "Truncate the topic first, which also deletes current values if it is compacted, or ask"
-                                : "Consume or skip messages first, or ask")
+                        changed.keepsAllWhenFull() ? "Ask" : "Consume messages first, or ask")
                 : Optional.empty();
     }
 

@@ -96,7 +96,7 @@ public final class KafkaHandlerWiring {
         handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster, api.producerTransactions()));
         var members = new GroupMembershipHandler(api.groups());
         handlers.add(JoinGroup.API, withinQuota(LogWriteMeter.Kind.GENERATIONS, members::join));
-        handlers.add(SyncGroup.API, members::sync);
+        handlers.add(SyncGroup.API, ConsumerLookups.recordingMembers(members::sync));
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
         handlers.add(ConsumerGroupHeartbeat.API, new ConsumerGroupHeartbeatHandler(api.groups()));
@@ -109,7 +109,8 @@ public final class KafkaHandlerWiring {
         handlers.add(
                 OffsetFetch.API,
                 PinningHandler.forOffsetFetch(
-                        cluster, (request, call) -> new OffsetFetchHandler(api.groups(), request, call).lookUpNext()));
+                        cluster,
+                        (request, call) -> new OffsetFetchHandler(api.groups(), cluster, request, call).lookUpNext()));
         var reads = new ReadCall.Services(api.recordReader(), cluster, api.groups(), leadership);
         handlers.add(
                 Fetch.API,

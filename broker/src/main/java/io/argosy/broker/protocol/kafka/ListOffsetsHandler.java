@@ -34,7 +34,10 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
         }
         for (ListOffsets.RequestTopic topic : request.topics()) {
             var ofTopic = requireNonNull(counts.get(topic.name()));
-            LocalPartitions local = services.metadata().partitionsForLookups(topic.name());
+            boolean awaitsPin = ConsumerLookups.isFromConsumer(topic)
+                    && services.metadata().awaitsPinForConsumer(call.context(), topic.name());
+            LocalPartitions local =
+                    awaitsPin ? LocalPartitions.NONE : services.metadata().partitionsForLookups(topic.name());
             for (ListOffsets.RequestPartition partition : topic.partitions()) {
                 KafkaError error = ofTopic.getOrDefault(partition.partitionIndex(), 0) > 1
                         ? call.rejected(KafkaError.INVALID_REQUEST, "the request names a partition more than once")

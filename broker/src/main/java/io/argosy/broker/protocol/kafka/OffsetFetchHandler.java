@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.kafka;
 
 import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.GroupCoordinatorApi;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
 import io.argosy.broker.api.PartitionName;
@@ -25,17 +26,24 @@ final class OffsetFetchHandler {
     private static final int PARTITION_BYTES = 128;
 
     private final GroupCoordinatorApi coordinator;
+    private final ClusterMetadataApi metadata;
     private final OffsetFetch.Request request;
     private final KafkaCall<OffsetFetch.Response> call;
+    private final boolean isFromConsumer;
     private final boolean namesOneGroup;
     private final List<OffsetFetch.RequestGroup> groups;
     private final List<OffsetFetch.ResponseGroup> results = new ArrayList<>();
 
     OffsetFetchHandler(
-            GroupCoordinatorApi coordinator, OffsetFetch.Request request, KafkaCall<OffsetFetch.Response> call) {
+            GroupCoordinatorApi coordinator,
+            ClusterMetadataApi metadata,
+            OffsetFetch.Request request,
+            KafkaCall<OffsetFetch.Response> call) {
         this.coordinator = coordinator;
+        this.metadata = metadata;
         this.request = request;
         this.call = call;
+        isFromConsumer = ConsumerLookups.isFromConsumer(request, call);
         namesOneGroup = call.version() < OffsetFetch.GROUPS_VERSION;
         groups = namesOneGroup
                 ? List.of(new OffsetFetch.RequestGroup(request.groupId(), null, -1, request.topics()))
@@ -57,6 +65,11 @@ final class OffsetFetchHandler {
                         .flatMap(topic ->
                                 topic.partitionIndexes().stream().map(index -> new PartitionName(topic.name(), index)))
                         .collect(Collectors.toCollection(LinkedHashSet::new)));
+        if (awaitsPin(group)) {
+            KafkaError error = KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
+            add(partitions.orElseThrow(), Map.of(), Set.of(), topic -> error, error);
+            return;
+        }
         coordinator.fetchCommitted(
                 call.context(),
                 group.groupId(),
@@ -71,6 +84,13 @@ final class OffsetFetchHandler {
                                 groupError(found)),
                         (error, reason) ->
                                 add(partitions.orElse(Set.of()), Map.of(), Set.of(), topic -> error, error)));
+    }
+
+    private boolean awaitsPin(OffsetFetch.RequestGroup group) {
+        List<OffsetFetch.RequestTopic> topics = group.topics();
+        return topics != null
+                && isFromConsumer
+                && topics.stream().anyMatch(topic -> metadata.awaitsPinForConsumer(call.context(), topic.name()));
     }
 
     /** The Java client retries these codes only as the error of the whole consumer group. */

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * Delays a request until its topics are pinned. A rejection would lose records with {@code acks=0}, and would let the next
- * request overtake this one. A lookup pins nothing, and waits only until the partition numbers of its topics are known.
+ * request overtake this one. A lookup pins only for a consumer. Any other waits only until the partition numbers are known.
  *
  * @param next runs on a worker thread if the request has waited
  */
@@ -66,8 +66,14 @@ record PinningHandler<Q, R>(Preparation preparation, Function<Q, Stream<String>>
 
     static <R> KafkaHandler<ListOffsets.Request, R> forListOffsets(
             ClusterMetadataApi metadata, KafkaHandler<ListOffsets.Request, R> next) {
-        return new PinningHandler<>(
+        var lookup = new PinningHandler<ListOffsets.Request, R>(
                 metadata::prepareLookups, request -> request.topics().stream().map(topic -> topic.name()), next);
+        return new PinningHandler<>(
+                metadata::pinForConsumer,
+                request -> request.topics().stream()
+                        .filter(ConsumerLookups::isFromConsumer)
+                        .map(topic -> topic.name()),
+                lookup);
     }
 
     static <R> KafkaHandler<OffsetForLeaderEpoch.Request, R> forEpochLookup(
@@ -78,7 +84,14 @@ record PinningHandler<Q, R>(Preparation preparation, Function<Q, Stream<String>>
 
     static <R> KafkaHandler<OffsetFetch.Request, R> forOffsetFetch(
             ClusterMetadataApi metadata, KafkaHandler<OffsetFetch.Request, R> next) {
-        return new PinningHandler<>(metadata::prepareLookupsInAllHosts, PinningHandler::topicsOf, next);
+        var lookup = new PinningHandler<OffsetFetch.Request, R>(
+                metadata::prepareLookupsInAllHosts, PinningHandler::topicsOf, next);
+        var pinning =
+                new PinningHandler<OffsetFetch.Request, R>(metadata::pinForConsumer, PinningHandler::topicsOf, lookup);
+        return (request, call) -> {
+            var handler = ConsumerLookups.isFromConsumer(request, call) ? pinning : lookup;
+            handler.handle(request, call);
+        };
     }
 
     private static Stream<String> topicsOf(OffsetFetch.Request request) {

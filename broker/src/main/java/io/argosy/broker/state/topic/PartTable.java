@@ -145,16 +145,18 @@ public final class PartTable {
     private TopicCommandOutcome store(TopicView part, ChangePart command, long entryTimeMillis) {
         PartitionMap map = command.map();
         String name = command.part().name();
+        boolean hasFirstUseMaps = featureEnabled.test(Feature.FIRST_USE_MAPS);
+        boolean queuesFit = hasFirstUseMaps
+                ? canBecomePart(name, part.queueCount(), command.queueCount())
+                : part.queueCount() == command.queueCount();
         boolean fits = part.partitionMap()
                 .map(old -> map.includes(old)
                         && (part.isDeleted() || map.visibleCount() >= old.visibleCount())
                         && (!old.isBeingDeleted() || map.isBeingDeleted()))
-                .orElse(!part.isDeleted() && part.name().equals(name) && part.queueCount() == command.queueCount());
-        boolean isAdopted = part.partitionMap().isEmpty()
-                && !map.owner().equals(command.group())
-                && featureEnabled.test(Feature.FIRST_USE_MAPS);
+                .orElse(!part.isDeleted() && part.name().equals(name) && queuesFit);
+        boolean isAdopted = part.partitionMap().isEmpty() && hasFirstUseMaps;
         // The owner has not seen this pin, and clients may already use its partition numbers.
-        if (!fits || (isAdopted && part.pinned())) {
+        if (!fits || (isAdopted && part.pinned() && !map.owner().equals(command.group()))) {
             return new Conflict("the partition map contradicts the stored topic " + part.name());
         }
         if (part.isDeleted() && map.isBeingDeleted()) {
@@ -171,12 +173,19 @@ public final class PartTable {
                     part.changedMillis(),
                     entryTimeMillis);
         }
-        if (isAdopted && map.visibleCount() > 0 && ResourceNames.isInternalTopic(name)) {
-            adoptionListener.onExtended(
-                    part.topicId(), part.queueCount(), command.part().subscribers(), entryTimeMillis);
+        boolean startsReaders = isAdopted && map.visibleCount() > 0 && ResourceNames.isInternalTopic(name);
+        var readers = command.part().subscribers();
+        if (startsReaders) {
+            adoptionListener.onExtended(part.topicId(), part.queueCount(), readers, entryTimeMillis);
         }
         var change = new ConfigureTopic(entryTimeMillis, name, TopicSettings.PIN.withPartitionMap(map));
-        return topics.alter(change, command.queueCount(), entryTimeMillis);
+        TopicCommandOutcome outcome = topics.alter(change, command.queueCount(), entryTimeMillis);
+        // The existing queues need their offsets before clients see the map, and the added ones exist only now.
+        int queueCount = topics.topic(part.topicId()).map(TopicView::queueCount).orElse(0);
+        if (startsReaders && queueCount > part.queueCount()) {
+            adoptionListener.onExtended(part.topicId(), queueCount, readers, entryTimeMillis);
+        }
+        return outcome;
     }
 
     private TopicCommandOutcome remove(TopicView part, ChangePart command) {
@@ -192,6 +201,11 @@ public final class PartTable {
             topics.purge(part);
         }
         return new TopicCommandOutcome.Deleted(part);
+    }
+
+    /** Returns whether an unpinned copy can get these partitions. Brokers re-create an internal topic with one queue, so it grows. */
+    public static boolean canBecomePart(String topic, int queueCount, int partitionCount) {
+        return queueCount == partitionCount || (queueCount < partitionCount && ResourceNames.isInternalTopic(topic));
     }
 
     /** Returns why a change of the settings contradicts the topic's map. */

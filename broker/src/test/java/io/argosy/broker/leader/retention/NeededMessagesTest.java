@@ -96,7 +96,8 @@ class NeededMessagesTest extends GatedHistoryFixture {
         int moved = fail(ledger, holder, 500);
 
         assertThat(rejection(ledger).orElseThrow())
-                .contains("start more consumers of payers", "argosy group seek --to-latest payers", RETRIES);
+                .contains("start more consumers of payers")
+                .doesNotContain("seek");
 
         change("payers", holder, new ProgressChange.PullCommitted(moved));
         assertThat(rejection(ledger)).isEmpty();
@@ -112,7 +113,8 @@ class NeededMessagesTest extends GatedHistoryFixture {
         assertThat(moved).isBetween(290, 315);
         assertThat(messages(holder)).hasSize(moved);
         assertThat(rejection(ledger).orElseThrow())
-                .contains("topic ledger", "dead letters", "argosy dlq redrive payers", "argosy topic truncate");
+                .contains("topic ledger", "dead letters", "argosy dlq redrive payers")
+                .doesNotContain("truncate", "delete");
         SpacePolicy policy = leader.spaceMonitor(LogCapacity.fixed(LIMIT_BYTES), group -> false)
                 .refresh();
         assertThat(TopicAtRisk.find(policy, 0.7))
@@ -292,8 +294,7 @@ class NeededMessagesTest extends GatedHistoryFixture {
         }
 
         assertThat(messages(holder)).hasSizeBetween(25, 35);
-        assertThat(deadLetterRejection(holder, "elsewhere").orElseThrow())
-                .contains("redrive or delete its dead letters");
+        assertThat(deadLetterRejection(holder, "elsewhere").orElseThrow()).contains("redrive its dead letters");
         assertThat(deadLetterRejection(createTopic("%DLQ%others", DELETE_OLDEST), "elsewhere"))
                 .isPresent();
         assertThat(deadLetterRejection(holder, "ledger")).isEmpty();

@@ -2,10 +2,12 @@ package io.argosy.broker.protocol.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.GroupCompletion;
 import io.argosy.broker.api.GroupCoordinatorApi;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
@@ -52,6 +54,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -98,15 +101,25 @@ class ConsumerHandlersTest {
                 () -> CompletableFuture.completedFuture(0L),
                 timers,
                 () -> true);
-        var reads =
-                new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), rejectingCoordinator(), leadership);
+        var metadata = new EmbeddedKafkaPort.NoMetadata() {
+            @Override
+            public boolean awaitsPinForConsumer(Caller caller, String topic) {
+                return true;
+            }
+        };
+        var reads = new ReadCall.Services(reader, metadata, rejectingCoordinator(), leadership);
         var handlers = new KafkaHandlerTable();
+        var assignment = new SyncGroup.Response(0, KafkaError.NONE, null, null, ByteString.EMPTY);
+        handlers.add(
+                SyncGroup.API,
+                ConsumerLookups.<SyncGroup.Response>recordingMembers((request, call) -> call.respond(assignment)));
         handlers.add(
                 Fetch.API,
                 (request, call) -> new FetchHandler(reads, EmbeddedKafkaPort.LEADER_ONLY, request, call).start());
         handlers.add(
                 OffsetFetch.API,
-                (request, call) -> new OffsetFetchHandler(rejectingCoordinator(), request, call).lookUpNext());
+                (request, call) ->
+                        new OffsetFetchHandler(rejectingCoordinator(), reads.metadata(), request, call).lookUpNext());
         var metrics = new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime);
         var protocol = new KafkaProtocol(
                 handlers,
@@ -136,6 +149,20 @@ class ConsumerHandlersTest {
         sendFetch(1);
         assertThat(fetchError()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         assertThat(offsetFetchError("g")).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void lookupWaitsForThePinOnlyOnTheConnectionOfAMember() {
+        authorized = false;
+        var topic = new OffsetFetchRequestData.OffsetFetchRequestTopic()
+                .setName("t")
+                .setPartitionIndexes(List.of(0));
+        var lookup = new OffsetFetchRequestData().setGroupId("g").setTopics(List.of(topic));
+        assertThat(errorOf(lookup)).as("reaches the coordinator").isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+
+        send(new SyncGroupRequestData().setGroupId("g"), 3);
+        receive();
+        assertThat(errorOf(lookup)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
     }
 
     @Test
@@ -199,7 +226,11 @@ class ConsumerHandlersTest {
     }
 
     private Errors offsetFetchError(String group) {
-        send(new OffsetFetchRequestData().setGroupId(group), OFFSET_FETCH_VERSION);
+        return errorOf(new OffsetFetchRequestData().setGroupId(group));
+    }
+
+    private Errors errorOf(OffsetFetchRequestData lookup) {
+        send(lookup, OFFSET_FETCH_VERSION);
         return Errors.forCode(new OffsetFetchResponseData(receive(), OFFSET_FETCH_VERSION).errorCode());
     }
 

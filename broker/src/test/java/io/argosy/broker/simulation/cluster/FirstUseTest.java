@@ -27,6 +27,7 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +43,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -134,6 +136,31 @@ final class FirstUseTest {
         assertThat(GROUPS).noneMatch(group -> copy(group, "t").pinned());
         assertThat(use("a", "t")).isEmpty();
         assertThat(lookUp("t", 5)).isEqualTo(Map.of(2, 11L, 3, 20L, 4, 21L));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, bb c", "c, bb c", "a, bb", "b, bb"})
+    void offsetsThatAConsumerHasLookedUpKeepTheirQueues(String askedGroup, String copies) {
+        create("t", copies.split(" ", -1));
+        commitWithAnotherProtocol("b", "t", 1, 11);
+        String hosts = hostsOf(describe("a", "t"));
+        assertThat(pinForConsumer(askedGroup, "t")).isTrue();
+        assertThat(lookUp("t", 2)).isEqualTo(Map.of(1, 11L));
+
+        create("t", "a");
+        assertThat(use("b", "t")).isEmpty();
+        assertThat(hostsOf(describe("a", "t"))).isEqualTo(hosts);
+    }
+
+    @Test
+    void consumerGetsNoOffsetUntilTheMapIsStored() {
+        create("t", "b", "c");
+        world.leader("c").replica.raft.pauseCommits();
+        assertThat(pinForConsumer("a", "t")).isFalse();
+
+        world.leader("c").replica.raft.resumeCommits();
+        world.run(5000);
+        assertThat(pinForConsumer("a", "t")).isTrue();
     }
 
     @Test
@@ -282,15 +309,97 @@ final class FirstUseTest {
         assertThat(hostsOf(describe("a", DLQ))).isEqualTo("abc");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {DLQ, RETRY, ResourceNames.TRACE_TOPIC})
+    void partThatTheOwnerHasDeletedReturnsEmptyUnderItsNumber(String topic) {
+        assertLossOfPartRenumbersNothing(topic, () -> world.leader("a").propose(new DeleteTopic(1, topic, 0)));
+    }
+
     @Test
-    void copiesStayReadableAfterTheOwnerHasDeletedItsOwn() {
-        create(DLQ, "a", "b", "c");
+    void replacementOfTheOwnerKeepsTheNumbersOfDeadLetterQueues() {
+        assertLossOfPartRenumbersNothing(DLQ, () -> {
+            world.stop("a");
+            world.leaders.values().forEach(world::refreshRoutes);
+            world.run(8000);
+            assertThat(world.await(world.leader("b").cluster.forget("a"))).isEmpty();
+            world.start("a");
+            world.leaders.values().forEach(world::refreshRoutes);
+        });
+    }
+
+    private void assertLossOfPartRenumbersNothing(String topic, Runnable loss) {
+        create(topic, "a", "b", "c");
+        assertThat(use("a", topic)).isEmpty();
+        world.run(1000);
+        TopicView survivor = copy("c", topic);
+        loss.run();
+        for (int millis = 0; millis < REPAIR_MILLIS; millis += 500) {
+            world.run(500);
+            assertThat(copy("c", topic)).isEqualTo(survivor);
+        }
+
+        assertThat(hostsOf(describe("b", topic))).isEqualTo("abc");
+        assertThat(use("a", topic)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"aa, aabb", "a, aabb", "aaa, aabba", "b, aabb", "bbb, aabbb", "a bbb, aabbb"})
+    void recreatedCopiesTakeTheirNumbersAndStartAtTheirFirstMessage(String copies, String hosts) {
+        create(DLQ, "aa", "bb");
         assertThat(use("a", DLQ)).isEmpty();
-        world.leader("a").propose(new DeleteTopic(1, DLQ, 0));
+        create(DLQ, "c");
+        world.run(6000);
+        commitWithAnotherProtocol("c", DLQ, 0, 7);
+        UUID uuid = describe("c", DLQ).uuid().orElseThrow();
+
+        String[] recreated = copies.split(" ", -1);
+        for (String copy : recreated) {
+            world.leader(copy.substring(0, 1)).propose(new DeleteTopic(1, DLQ, 0));
+        }
+        create(DLQ, recreated);
         world.run(REPAIR_MILLIS);
 
-        assertThat(use("b", DLQ)).isEmpty();
-        assertThat(hostsOf(describe("a", DLQ))).endsWith("bc").doesNotContain("?");
+        String expected = new StringBuilder(hosts).insert(4, 'c').toString();
+        assertThat(hostsOf(describe("c", DLQ))).isEqualTo(expected);
+        assertThat(describe("c", DLQ).uuid()).contains(uuid);
+        Map<Integer, Long> offsets = lookUp(DLQ, expected.length());
+        assertThat(offsets).containsEntry(4, 7L);
+        for (int partition = 0; partition < expected.length(); partition++) {
+            if (copies.indexOf(expected.charAt(partition)) >= 0) {
+                assertThat(offsets).containsEntry(partition, 0L);
+            }
+        }
+    }
+
+    @Test
+    void restoredPartOfAnEarlierMapIsAppendedToTheCurrentOne() {
+        create(DLQ, "a", "b");
+        assertThat(use("a", DLQ)).isEmpty();
+        world.run(1000);
+        int beforeDeletion = world.leader("b").lastIndex();
+        world.await(world.leader("a").cluster.maps().delete(copy("a", DLQ), 0));
+        world.run(3000);
+        create(DLQ, "c");
+        assertThat(use("c", DLQ)).isEmpty();
+
+        world.restore(world.leader("b"), Restore.FORCED_RECOVERY, beforeDeletion);
+        world.run(REPAIR_MILLIS);
+
+        assertThat(hostsOf(describe("a", DLQ))).isEqualTo("cb");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"t", DLQ})
+    void ownerThatWasRestoredToBeforeTheFirstUseKeepsAllNumbers(String topic) {
+        create(topic, "bb", "c");
+        int beforeUse = world.leader("b").lastIndex();
+        assertThat(use("b", topic)).isEmpty();
+        UUID uuid = describe("a", topic).uuid().orElseThrow();
+        world.restore(world.leader("b"), Restore.TAKE_OVER, beforeUse);
+        world.run(REPAIR_MILLIS);
+
+        assertThat(hostsOf(describe("a", topic))).isEqualTo("bbc");
+        assertThat(describe("a", topic).uuid()).contains(uuid);
     }
 
     @ParameterizedTest
@@ -401,6 +510,13 @@ final class FirstUseTest {
     private CompletableFuture<?> prepare(String group, String topic) {
         SimulatedLeader leader = world.leader(group);
         return leader.metadata.prepareTopics(CALLER, () -> Stream.of(topic), leader.loop);
+    }
+
+    /** Returns whether the consumer's lookup can proceed. */
+    private boolean pinForConsumer(String group, String topic) {
+        SimulatedLeader leader = world.leader(group);
+        world.await(leader.metadata.pinForConsumer(CALLER, () -> Stream.of(topic), leader.loop));
+        return !leader.metadata.awaitsPinForConsumer(CALLER, topic);
     }
 
     /** Returns the error of a send or fetch. */

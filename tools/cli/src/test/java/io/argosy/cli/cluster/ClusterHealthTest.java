@@ -505,11 +505,11 @@ final class ClusterHealthTest {
                 .setKeepsForever(true)
                 .setIsNamespaceLimit(true);
         assertThatSingleLine(problems(observedReplica(leader().addFullTopics(events))))
-                .contains("forever", "--storage of its namespace", "argosy topic truncate")
-                .doesNotContain("settle");
+                .contains("forever", "--storage of its namespace")
+                .doesNotContain("settle", "truncate");
         assertThatSingleLine(problems(observedReplica(leader().addFullTopics(events.setCompacted(true)))))
-                .contains("--tombstone")
-                .doesNotContain("truncate");
+                .contains("compacted", "--storage of its namespace")
+                .doesNotContain("tombstone", "truncate");
     }
 
     @Test

@@ -137,8 +137,7 @@ public final class UnreadRetentionIssues {
                 risk.getTopic(),
                 "topic " + risk.getTopic() + " " + description + " " + describeLargestTopic(risk),
                 risk.getKeepsForever()
-                        ? "Raise raft.maxBytes or the --storage of its namespace, or "
-                                + shrinkAdvice(risk.getTopic(), risk.getCompacted())
+                        ? "Raise raft.maxBytes or the --storage of its namespace."
                         : reader + spaceAdvice(risk),
                 riskDetails(risk));
     }
@@ -169,13 +168,6 @@ public final class UnreadRetentionIssues {
                         + describeLargestTopic(risk),
                 "Raise raft.maxBytes or the --storage of its namespace, or shorten the retention of the largest topics.",
                 riskDetails(risk));
-    }
-
-    private static String shrinkAdvice(String topic, boolean compacted) {
-        return compacted
-                ? "delete keys with tombstones: argosy produce --tombstone --key KEY "
-                        + ShellQuoting.quoteLastArgument(topic)
-                : "delete old messages: argosy topic truncate --before TIME " + ShellQuoting.quoteLastArgument(topic);
     }
 
     private static String describeLargestTopic(TopicRisk risk) {
@@ -258,7 +250,7 @@ public final class UnreadRetentionIssues {
                             + " rejects new messages, because it " + describeKeeping(full.getCompacted()) + ", and "
                             + (full.getCompacted() ? "its messages" : "they") + " fill its share of "
                             + TextFormatting.formatSize(full.getReserveBytes()) + ".",
-                    "Raise " + limit + ", or " + shrinkAdvice(full.getTopic(), full.getCompacted()),
+                    "Raise " + limit + ".",
                     details);
         }
         if (!full.getRemedy().isEmpty()) {

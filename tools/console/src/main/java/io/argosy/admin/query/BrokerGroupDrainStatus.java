@@ -230,18 +230,20 @@ public record BrokerGroupDrainStatus(
                 TextFormatting.formatCount(left.getCount(), "message") + " of " + topic
                         + (left.getGroup().isEmpty()
                                 ? " that no consumer group reads. Consume them with a consumer group, or wait until they expire"
-                                : " that " + left.getGroup() + " has not read. Wait, or: argosy group seek "
+                                : " that " + left.getGroup()
+                                        + " has not read. Wait for its consumers. If it no longer needs them: argosy group seek "
                                         + ShellQuoting.quote(left.getGroup()) + " " + left.getTopic() + " --to-latest"
                                         + here);
             case UNSTARTED ->
                 TextFormatting.formatCount(left.getCount(), "message") + " that " + left.getGroup()
                         + " may need, because that consumer group reads no existing topic. Start its"
-                        + " consumers, delete the consumer group, or run: argosy group alter "
+                        + " consumers. If it needs no existing message: argosy group alter "
                         + ShellQuoting.quote(left.getGroup())
                         + " --from latest";
             case DELAYED ->
                 TextFormatting.formatCount(left.getCount(), "delayed message") + ", the last one due at " + until
-                        + (left.getMore() ? " or later" : "") + ". Wait, or recall them: argosy timer list";
+                        + (left.getMore() ? " or later" : "")
+                        + ". Wait until they are delivered. To see them: argosy timer list";
             case TRANSACTIONS ->
                 (left.getMore() ? "at least " : "") + TextFormatting.formatCount(left.getCount(), "open transaction")
                         + ". Wait, or commit or roll them back: argosy txn list";

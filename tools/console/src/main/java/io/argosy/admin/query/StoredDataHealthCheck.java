@@ -24,6 +24,7 @@ import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.TransactionInfo;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -170,7 +171,9 @@ final class StoredDataHealthCheck {
                     byBrokerGroup.entrySet(),
                     Map.Entry::getKey,
                     copy -> copy.getValue().getPartitionMap());
-            checkParts(topic, parts, listed, registered);
+            boolean compacted = byBrokerGroup.values().stream()
+                    .anyMatch(copy -> TopicPlacementPolicy.isCompacted(copy.getCompaction()));
+            checkParts(topic, compacted, parts, listed, registered);
             long independentCopies = byBrokerGroup.entrySet().stream()
                     .map(copy -> copy.getValue().hasPartitionMap()
                             ? copy.getValue().getPartitionMap().getTopicUuid()
@@ -198,13 +201,14 @@ final class StoredDataHealthCheck {
                                         ? "Unpinned copies become partitions once all broker groups are available and upgraded. Otherwise, stop"
                                         : "Stop")
                                 + " the topic's Kafka clients, and unpin it. That keeps all messages, and the next Kafka client gets the"
-                                + " queues of all copies as partitions: " + unpinCommand("", topic));
+                                + " queues of all copies as partitions: " + unpinAdvice("", topic, compacted));
             }
         });
     }
 
     /** A registered broker group that did not list its topics has a health issue of its own. */
-    private void checkParts(String topic, TopicParts parts, Set<String> listed, Set<String> registered) {
+    private void checkParts(
+            String topic, boolean compacted, TopicParts parts, Set<String> listed, Set<String> registered) {
         Set<String> missing = new TreeSet<>();
         for (String host : parts.owners()) {
             List<String> absent = parts.absentParts(host);
@@ -214,9 +218,9 @@ final class StoredDataHealthCheck {
                         topic,
                         "Broker group " + host + " has partitions of topic " + topic + ", but their owner "
                                 + absent.get(0) + " does not have that topic.",
-                        "A replaced or restored owner adopts them within seconds. Otherwise, stop the topic's Kafka"
+                        "A replaced or restored owner, or that of a dead-letter, retry or trace topic, adopts them within seconds. Otherwise, stop the topic's Kafka"
                                 + " clients, and unpin these partitions, which keeps their messages: "
-                                + unpinCommand("--broker-group " + host + " ", topic),
+                                + unpinAdvice("--broker-group " + host + " ", topic, compacted),
                         JsonDocuments.newObject().put("brokerGroup", host).put("owner", absent.get(0))));
             } else {
                 absent.stream()
@@ -236,8 +240,13 @@ final class StoredDataHealthCheck {
         }
     }
 
-    private static String unpinCommand(String options, String topic) {
-        return "argosy topic alter --unpin --force " + options + ShellQuoting.quoteLastArgument(topic);
+    /** Kafka clients do not pin a compacted topic with several copies. */
+    private static String unpinAdvice(String options, String topic, boolean compacted) {
+        String name = ShellQuoting.quoteLastArgument(topic);
+        String unpin = "argosy topic alter --unpin --force " + options + name;
+        return compacted
+                ? unpin + " (once all copies are unpinned, also run: argosy topic alter --pin " + name + ")"
+                : unpin;
     }
 
     private void addSplitTopic(

@@ -510,10 +510,10 @@ const LEFT_SHOWN = 50;
 
 /** For each kind of item that blocks the removal of a broker group: its description and the remedy. */
 const leftovers = {
-  unread: x => (x.group ? [say('Messages of {t} that {g} has not read', '{g} 尚未读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)), g: name(x.group, link('groups', x.group)) }), L('Wait, or skip the messages for this consumer group.', '等待，或让该消费组跳过它们。')]
+  unread: x => (x.group ? [say('Messages of {t} that {g} has not read', '{g} 尚未读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)), g: name(x.group, link('groups', x.group)) }), L('Wait for its consumers. If it no longer needs the messages, skip them.', '请等待它的消费者。如果它不再需要这些消息，可以跳过它们。')]
     : [say('Messages of {t}, which has no consumer group', '没有消费组读取的 {t} 消息', { t: name(x.topic, link('topics', x.topic)) }), L('Consume the messages with a consumer group, or wait until they expire.', '用消费组读取它们，或等待它们过期。')]),
-  unstarted: x => [say('Messages that {g} may need (it reads no existing topic)', '{g} 可能需要的消息：它没有读取任何现有主题', { g: name(x.group, link('groups', x.group)) }), L('Start its consumers, or delete the consumer group.', '启动它的消费者，或删除该消费组。')],
-  delayed: x => [L('Delayed messages', '定时消息'), x.until ? say('The last one is due at {at}{more}.', '最后一条于 {at}{more} 到期。', { at: clock(Date.parse(x.until)), more: x.more ? L(' or later', ' 或更晚') : '' }) : L('Wait, or recall them.', '等待，或撤回它们。')],
+  unstarted: x => [say('Messages that {g} may need (it reads no existing topic)', '{g} 可能需要的消息：它没有读取任何现有主题', { g: name(x.group, link('groups', x.group)) }), L('Start its consumers. If it is no longer needed, delete the consumer group.', '请启动它的消费者。如果不再需要该消费组，可以删除它。')],
+  delayed: x => [L('Delayed messages', '定时消息'), x.until ? say('The last one is due at {at}{more}.', '最后一条于 {at}{more} 到期。', { at: clock(Date.parse(x.until)), more: x.more ? L(' or later', ' 或更晚') : '' }) : L('Wait until they are delivered.', '请等待它们被投递。')],
   transactions: () => [L('Open transactions', '未结束的事务'), L('Wait, or commit or roll them back.', '等待，或结束它们。')],
   letters: x => [say('Dead-letter messages of {g}', '{g} 的死信', { g: name(x.group, link('dead', x.group)) }), L('Redrive them.', '重新投递它们。')],
   fifo_topic: x => [say('FIFO topic {t}, which cannot be moved', '{t} 是顺序主题，不能迁移', { t: name(x.topic, link('topics', x.topic)) }), L('Delete the topic after it has been consumed.', '读完后删除它。')],

@@ -16,11 +16,9 @@ const consequences = {
   BLOCKS_TRIM: '超出后，它的未读消息会使写满的日志无法清理，所有主题都会拒绝新消息。',
 };
 const limits = { reserve: '该主题的 --reserve', share: 'raft.maxBytes', namespace: '其命名空间的 --storage' };
-const shrink = t => (t.compacted ? `或用墓碑删除键：${argosy('produce', '--tombstone', '--key', 'KEY', ...positional(t.topic))}`
-  : `或删除旧消息：${argosy('topic', 'truncate', '--before', 'TIME', ...positional(t.topic))}`);
-const freeFailed = t => (t.otherReader ? `请启动 ${t.group} 的消费者，或用 ${argosy('group', 'forget', ...positional(t.group), t.failedMessageTopic)} 释放它们`
-  : !t.deadLetters ? `请为 ${t.group} 增加消费者，或用 ${argosy('group', 'seek', '--to-latest', ...positional(t.group), t.failedMessageTopic)} 跳过这些重试`
-  : `${t.compacted ? '压实主题不接受重新投递，请重新发送这些值' : `请用 ${argosy('dlq', 'redrive', ...positional(t.group))} 重新投递`}，或用 ${argosy('topic', 'truncate', ...positional(t.failedMessageTopic))} 删除它们`);
+const freeFailed = t => (t.otherReader ? `请启动 ${t.group} 的消费者（如果它不再需要这些消息，可以用 ${argosy('group', 'forget', ...positional(t.group), t.failedMessageTopic)} 释放它们）`
+  : !t.deadLetters ? `请为 ${t.group} 增加消费者`
+  : t.compacted ? '压实主题不接受重新投递，请重新发送这些值并等待死信过期' : `请用 ${argosy('dlq', 'redrive', ...positional(t.group))} 重新投递`);
 const largest = t => `占用空间最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`;
 const details = '详情见 argosy cluster status';
 
@@ -32,9 +30,9 @@ const words = {
   NO_BROKER: ['No broker{of} is responding', '{of}没有 broker 应答', () => ['消息无法收发。', `请启动 broker。已在运行的会在运维端口的 /readyz 说明它在等待什么。${details}`]],
   NO_LEADER: ['{t} has no leader', '{t} 没有主节点', () => ['选不出主节点，消息无法收发：需要多数副本在线并能互相连接。', `请启动已停止的副本。只有永久丢失的磁盘过多时，才用 argosy raft recover 以剩下的副本继续。${details}`]],
   NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['该副本或多数副本的日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
-  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}，${shrink(t)}`]
+  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}。`]
     : t.failedMessageTopic ? [`${t.failedMessageTopic} 中的${t.deadLetters ? '死信' : '重试消息'}已用完主题 ${t.topic} 的份额。`, `${freeFailed(t)}，或调大 ${limits[t.limit]}。`]
-    : t.pending ? [`延迟消息和事务消息已用完主题 ${t.topic} 的份额。`, `请等待它们被消费，或用 argosy timer list 和 argosy txn list 找到并取消它们，或调大 ${limits[t.limit]}。`]
+    : t.pending ? [`延迟消息和事务消息已用完主题 ${t.topic} 的份额。`, `请等待它们被消费（可用 argosy timer list 和 argosy txn list 查看），或调大 ${limits[t.limit]}。`]
     : t.deadLetters ? [`消费组 ${t.group} 的死信已用完主题 ${t.topic} 的份额。`, `请调大 ${limits[t.limit]}，或重新投递死信：${argosy('dlq', 'redrive', ...positional(t.group))}`]
     : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limits[t.limit]}。`])],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
@@ -53,7 +51,7 @@ const words = {
   ADDRESS_UNREACHABLE: ['Clients may be unable to reach replica {t}', '客户端可能连不上副本 {t}', t => [`它在运行，但从这里连不上告知客户端的地址 ${t.address}。`, '如果客户端也连不上，请设置它的 advertisedClientAddress。']],
   FIFO_TOPIC_SPLIT: ['FIFO topic {t} exists in several broker groups', '顺序主题 {t} 存在于多个 Broker 组', t => [`它同时存在于 ${t.brokerGroups}，同一消息组的消息可能乱序投递。`, `要恢复顺序，请等消费者处理完，再把客户端迁到新的顺序主题。也可以放弃顺序：${argosy('topic', 'alter', '--type', 'normal', ...positional(t.thing))}`]],
   PART_MISSING: ['Topic {t} lacks partitions', '主题 {t} 缺少分区', t => [`它在 Broker 组 ${t.brokerGroups} 中的分区缺失。`, '请启动或恢复该 Broker 组。如果它已永久丢失，请运行 argosy broker-group forget，再启动一个同名的新 Broker 组。如果它正在运行，主题所有者的日志会说明无法创建这些分区的原因。']],
-  PART_WITHOUT_OWNER: ['Partitions of {t} have no owner', '{t} 的部分分区没有所有者', t => [`Broker 组 ${t.brokerGroup} 有它的分区，但其所有者 ${t.owner} 没有该主题。`, `被替换或恢复的所有者会在几秒内接管它们。其他情况下，请停止该主题的 Kafka 客户端，并取消固定这些分区，消息会保留：${argosy('topic', 'alter', '--unpin', '--force', '--broker-group', t.brokerGroup, ...positional(t.thing))}`]],
+  PART_WITHOUT_OWNER: ['Partitions of {t} have no owner', '{t} 的部分分区没有所有者', t => [`Broker 组 ${t.brokerGroup} 有它的分区，但其所有者 ${t.owner} 没有该主题。`, `被替换或恢复的所有者，以及死信、重试或轨迹主题的所有者，会在几秒内接管它们。其他情况下，请停止该主题的 Kafka 客户端，并取消固定这些分区，消息会保留（压实主题之后还需要 --pin）：${argosy('topic', 'alter', '--unpin', '--force', '--broker-group', t.brokerGroup, ...positional(t.thing))}`]],
   PINNED_TOPIC_SPLIT: ['Pinned topic {t} exists in several broker groups', '已固定的主题 {t} 存在于多个 Broker 组', t => [`它同时存在于 ${t.brokerGroups}，Kafka 客户端只读取已固定的那一份；若有多份被固定，则都无法读取。`, `死信、重试和轨迹主题的未固定拷贝会在所有 Broker 组可用且已升级后成为分区。其他情况下，请停止该主题的 Kafka 客户端并取消固定。这会保留所有消息，下一个 Kafka 客户端会把所有拷贝的队列用作分区：${argosy('topic', 'alter', '--unpin', '--force', ...positional(t.thing))}`]],
   DELAYED_LATE: ['Delayed messages are overdue', '延时消息未按时投递', t => [`${t.thing} 的延时消息已晚了 ${duration(t.seconds)}。`, '可能是无法写入，或同时到期的太多。']],
   ALL_FAIL: ['All messages are failing in {t}', '{t} 的消息全部处理失败', t => [`自 ${clock(Date.parse(t.since), true)} 起，它从 ${t.topic} 收到的消息全部失败${t.refused ? '' : '：未按时确认'}。现在每 10 秒只投递一条，直到有一条成功。在主题的保留时间内不会丢失消息。`, `请检查应用依赖的数据库或其他服务。${t.refused ? '' : '也可能是处理时间超过了不可见时长。'}如果可能持续到超过保留时间，请调大它：${argosy('topic', 'alter', '--retention', 'DURATION', ...positional(t.topic))}。如果是消息本身有问题，可用 argosy dlq move 逐条移入死信队列，或让投递次数重新计数：${argosy('group', 'alter', '--if-all-fail', 'continue', ...positional(t.thing))}`, ...(t.failure ? [t.failure] : [])]],
@@ -102,7 +100,7 @@ const words = {
   COMPACTION_FAILED: ['{t} cannot be compacted', '{t} 压实失败', () => ['主节点每分钟重试一次。', '原因见主节点的运行日志。']],
   COMPACTION_OVERDUE: ['The compaction of {t} is overdue', '{t} 的压实已逾期', () => ['压实到期已超过 30 分钟，仍未完成。', '请检查主节点的磁盘和 CPU 负载。']],
   COMPACTION_PAUSED: ['The compaction of {t} is paused', '{t} 的压实已暂停', () => ['恢复备份或强制恢复后的一天内，只在需要空间时才压实。', '']],
-  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它${t.compacted ? '是压实主题' : '永久保留消息'}，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 raft.maxBytes 或其命名空间的 --storage，${shrink(t)}`]
+  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它${t.compacted ? '是压实主题' : '永久保留消息'}，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 raft.maxBytes 或其命名空间的 --storage。`]
     : [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}${largest(t)}`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.consequence === 'REJECTS_SENDS' ? '或增大它已有的 --reserve；没有预留空间时，请调大 raft.maxBytes 或其命名空间的 --storage。' : t.largestTopic === t.topic && !t.protected ? '或调大 raft.maxBytes。' : `调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`])],
   RETENTION_AT_RISK: ['The storage limit can shorten the retention of {t}', '存储上限可能缩短 {t} 的保留时间', t => [`它保留着 ${size(t.retainedBytes)} 消息。超过 ${size(t.shareBytes)} 后，已读消息可能在保留时间结束前被删除。${largest(t)}`, '请调大 raft.maxBytes 或其命名空间的 --storage，或缩短最大主题的保留时间。']],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],
