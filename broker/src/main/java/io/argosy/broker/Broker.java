@@ -271,6 +271,7 @@ public final class Broker implements AutoCloseable {
             ports.peerSettingsCopier.poll();
             ports.queueListRecorder.poll();
             ports.pollPlacements();
+            ports.saveOutageReports();
         };
         MaintenanceScheduler housekeeping = lifecycle.add(
                 "housekeeping",

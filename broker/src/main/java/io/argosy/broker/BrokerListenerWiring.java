@@ -17,6 +17,7 @@ import io.argosy.broker.protocol.admin.AdminDependencies;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.admin.AuditRecorder;
 import io.argosy.broker.protocol.admin.BrokerGroupRpcClient;
+import io.argosy.broker.protocol.admin.OutageReportFile;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.protocol.kafka.KafkaHandlerWiring;
@@ -106,6 +107,7 @@ final class BrokerListenerWiring {
     private final CompletableFuture<MessageSearchWiring> messageSearchWiring = new CompletableFuture<>();
     private final CompletableFuture<NameServerRegistrar> registrar = new CompletableFuture<>();
     private final CompletableFuture<RaftServer> raftServer = new CompletableFuture<>();
+    private final CompletableFuture<OutageReportFile> outageReports = new CompletableFuture<>();
 
     BrokerListenerWiring(ReplicaWiring replica, LeaderWiring leading, ComponentLifecycle lifecycle) {
         this.replica = replica;
@@ -215,6 +217,10 @@ final class BrokerListenerWiring {
                 () -> replica.timers.schedule(0, () -> clientServer.telemetry().closeOnNamespaceChange()));
     }
 
+    void saveOutageReports() {
+        outageReports.join().poll();
+    }
+
     void pollPlacements() {
         placements.poll(replica.node.status(), admin.join()::fetchPlacement);
         balancer.ifPresent(on ->
@@ -271,9 +277,11 @@ final class BrokerListenerWiring {
         Supplier<RouteSource.BrokerGroup> ownGroup =
                 () -> ownRoutes.allBrokerGroups().get(0);
         var network = lifecycle.add("client of other broker groups", new BrokerGroupRpcClient(replica.context.prover));
+        var cluster = leader.connect(ownGroup, ownRoutes.groupUuid(), replica.otherGroupRoutes::groups, network);
+        outageReports.complete(lifecycle.add("reports of outages", new OutageReportFile(config.dataDir(), cluster)));
         return new ClusterMetadataService(new ClusterMetadataService.Dependencies(
                 ownGroup,
-                leader.connect(ownGroup, ownRoutes.groupUuid(), replica.otherGroupRoutes::groups, network),
+                cluster,
                 leader.leadership(),
                 id -> id.equals(replica.context.self)
                         ? leader.metadata()

@@ -22,7 +22,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -142,24 +141,30 @@ final class KafkaBrokerGroupsTest extends GrowingCluster {
         var waiting = producer.send(nextRecord("two"));
         send("one");
         consumer.commitSync(Map.of(new TopicPartition("one", 0), new OffsetAndMetadata(1)));
+        assertHasOnePartitionWithoutLeader("two");
 
         requireNonNull(brokers.remove("g1")).close();
         start(1);
         awaitAllLeaders();
-        assertThatThrownBy(() ->
-                        admin.describeTopics(List.of("two")).allTopicNames().get())
-                .hasCauseInstanceOf(LeaderNotAvailableException.class);
+        assertHasOnePartitionWithoutLeader("two");
         assertThat(waiting).isNotDone();
 
         start(2);
         awaitAllLeaders();
-        // A consumer that polls with the metadata of the outage asks for a rebalance. This lookup refreshes it.
-        assertThat(consumer.endOffsets(List.of(new TopicPartition("two", 0)))).hasSize(1);
         sendAndConsume("one", "two");
         assertThat(consumer.groupMetadata().generationId()).isEqualTo(generation);
         run("cluster status").assertOutContains("topic two exists in broker groups g1, g2");
         assertThat(sumQueueField("two", "maxOffset")).containsEntry("g1", 0L);
         runForJson("topic delete two --broker-group g1 --yes");
+    }
+
+    /** An error for the whole topic would make consumers rebalance. */
+    private void assertHasOnePartitionWithoutLeader(String topic) throws Exception {
+        var described = admin.describeTopics(List.of(topic)).allTopicNames().get();
+        assertThat(requireNonNull(described.get(topic)).partitions())
+                .singleElement()
+                .matches(partition ->
+                        partition.leader() == null || partition.leader().isEmpty());
     }
 
     @Test

@@ -158,6 +158,11 @@ public final class BrokerGroupCluster {
         return surveyor.view();
     }
 
+    /** Uses a report from before a restart until its broker group responds. It must list all topics. Call it before any survey. */
+    public void recall(Report report) {
+        surveyor.recall(report);
+    }
+
     /** Returns a view in which each responsive peer has reported after this call. Never fails. */
     public CompletableFuture<ClusterView> survey() {
         return isAlone() ? CompletableFuture.completedFuture(ClusterView.ALONE) : surveyor.survey();

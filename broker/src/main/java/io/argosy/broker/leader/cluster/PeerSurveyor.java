@@ -17,13 +17,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Asks the leaders of the other broker groups for their reports, and then the broker groups that those name. Requests share
  * calls, of which one per broker group runs at a time. After one request has waited in vain for a broker group, no other
- * waits for it until it responds again. The state belongs to the timer thread.
+ * waits for it until it responds again. Only if its calls fail quickly, as those to a stopped process do, requests wait for the
+ * current call, so that they see its return. The state belongs to the timer thread.
  */
 final class PeerSurveyor {
 
@@ -33,6 +35,9 @@ final class PeerSurveyor {
     private static final Duration WAIT_MAX = Duration.ofMillis(2500);
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+    /** Covers a new connection to a broker group that has returned. */
+    private static final Duration PROBE_WAIT_MAX = Duration.ofMillis(250);
 
     private record Request(long number, CompletableFuture<ClusterView> result, MonotonicScheduler.Handle timeout) {}
 
@@ -45,6 +50,9 @@ final class PeerSurveyor {
     private long requestCount;
     private volatile ClusterView view = ClusterView.ALONE;
 
+    /** The reports from before a restart that no link has taken yet. Any thread may add to them. */
+    private final Map<UUID, Report> recalled = new ConcurrentHashMap<>();
+
     PeerSurveyor(BrokerGroupCluster cluster, BrokerGroupNetwork network, MonotonicScheduler timers) {
         this.cluster = cluster;
         this.network = network;
@@ -53,6 +61,10 @@ final class PeerSurveyor {
 
     ClusterView view() {
         return view;
+    }
+
+    void recall(Report report) {
+        recalled.put(report.group().groupUuid().orElseThrow(), report);
     }
 
     CompletableFuture<ClusterView> survey() {
@@ -68,6 +80,7 @@ final class PeerSurveyor {
     private void stopWaiting(long request) {
         links.values().stream().filter(link -> link.delays(request)).forEach(link -> {
             link.unresponsive = true;
+            link.endProbe();
             log.info(
                     "Kafka clients cannot use new topics, because a broker group does not respond on its admin ports."
                             + " Start it. Only if its data is permanently lost, run 'argosy broker-group forget'"
@@ -99,12 +112,17 @@ final class PeerSurveyor {
     private final class Link {
 
         private final UUID uuid;
-        private Optional<Report> report = Optional.empty();
-        private Map<String, HostedTopic> topics = Map.of();
+        private Optional<Report> report;
+        private Map<String, HostedTopic> topics;
         private String leaderAddress = "";
         private String lastFailure = "";
         private boolean calling;
         private boolean unresponsive;
+        private long callStartNanos;
+        private boolean failedQuickly;
+
+        /** Present while requests wait for a call to an unresponsive broker group. */
+        private Optional<MonotonicScheduler.Handle> probeTimeout = Optional.empty();
 
         /** The number of requests that had arrived when the latest call began. */
         private long attempted;
@@ -114,20 +132,30 @@ final class PeerSurveyor {
 
         Link(UUID uuid) {
             this.uuid = uuid;
+            this.report = Optional.ofNullable(recalled.remove(uuid));
+            this.topics = report.map(last -> last.topics().topics()).orElse(Map.of());
+        }
+
+        private boolean hasResponded() {
+            return confirmed > 0;
         }
 
         Peer toPeer() {
             return new Peer(
-                    known.find(uuid).orElseThrow(), report.isPresent() && !unresponsive, leaderAddress, report, topics);
+                    known.find(uuid).orElseThrow(), hasResponded() && !unresponsive, leaderAddress, report, topics);
         }
 
         boolean delays(long request) {
-            return !unresponsive && confirmed < request;
+            return (!unresponsive || probeTimeout.isPresent()) && confirmed < request;
         }
 
         void callIfDue() {
             if (!calling && (attempted < requestCount || (!waiting.isEmpty() && delays(requestCount)))) {
                 calling = true;
+                callStartNanos = timers.nanoTime();
+                if (unresponsive && failedQuickly) {
+                    probeTimeout = Optional.of(timers.schedule(PROBE_WAIT_MAX.toNanos(), this::abandonProbe));
+                }
                 call(cluster.addressesOf(known.find(uuid).orElseThrow())
                         .sorted(Comparator.comparing(address -> !address.equals(leaderAddress)))
                         .iterator());
@@ -137,15 +165,20 @@ final class PeerSurveyor {
         private void call(Iterator<String> addresses) {
             attempted = requestCount;
             if (!addresses.hasNext()) {
+                failedQuickly = timers.nanoTime() - callStartNanos < PROBE_WAIT_MAX.toNanos();
+                if (probeTimeout.isPresent()) {
+                    timers.schedule(0, this::abandonProbe);
+                }
                 timers.schedule(RETRY_DELAY.toNanos(), this::endCall);
                 return;
             }
             String address = addresses.next();
+            Optional<Report> last = hasResponded() ? report : Optional.empty();
             Survey survey = new Survey(
                     uuid,
                     cluster.stored(),
-                    report.map(last -> last.confirmation().term()).orElse(0L),
-                    report.map(last -> last.confirmation().topicsVersion()).orElse(0L),
+                    last.map(latest -> latest.confirmation().term()).orElse(0L),
+                    last.map(latest -> latest.confirmation().topicsVersion()).orElse(0L),
                     /* acceptsChanges= */ true);
             var unused = network.survey(address, survey)
                     .whenComplete((response, failure) -> timers.schedule(0, () -> {
@@ -165,7 +198,18 @@ final class PeerSurveyor {
             known = known.merge(response.directory());
             confirmed = attempted;
             unresponsive = false;
+            endProbe();
             endCall();
+        }
+
+        private void abandonProbe() {
+            endProbe();
+            advance();
+        }
+
+        void endProbe() {
+            probeTimeout.ifPresent(MonotonicScheduler.Handle::cancel);
+            probeTimeout = Optional.empty();
         }
 
         private void endCall() {
