@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import io.argosy.wire.testing.Background;
@@ -113,6 +114,29 @@ final class KafkaTopicChangesTest {
                     .allMatch(result -> result.errorCode() == 0);
             assertThat(names).allMatch(name -> queueCounts(name).isEmpty());
         }
+    }
+
+    @Test
+    void eachTopicOfARequestHasItsOwnAuditEventWithItsCaller() throws Exception {
+        List<String> names =
+                IntStream.range(0, 30).mapToObj(i -> "audited-" + i).toList();
+        try (var client = connect(first())) {
+            assertThat(client.<CreateTopicsResponseData>call(creation(names, TIMEOUT_MILLIS), 4)
+                            .topics())
+                    .allMatch(result -> result.errorCode() == 0);
+        }
+
+        List<ChangeNote> events = new ArrayList<>();
+        for (FileConfiguredBroker group : groups) {
+            for (var event : group.broker.leader().state().auditLog().newestEvents(0, 0, 100)) {
+                events.add(ChangeNote.parseFrom(event.details()));
+            }
+        }
+        events.removeIf(note -> !note.getResource().startsWith("topic:audited-"));
+        assertThat(events)
+                .extracting(note -> note.getResource().substring("topic:".length()))
+                .containsExactlyInAnyOrderElementsOf(names);
+        assertThat(events.stream().map(note -> note.getBy()).distinct()).hasSize(1);
     }
 
     @Test

@@ -322,6 +322,7 @@ class RpcAuthorizationMatrixTest {
                 .addWithEmptyRequest(
                         "ConfirmLeader",
                         "PrepareTopics",
+                        "CreateTopicBatch",
                         "AutoCreateTopics",
                         "SurveyBrokerGroup",
                         "ForwardOffsets",

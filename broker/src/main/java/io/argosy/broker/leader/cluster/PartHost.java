@@ -37,6 +37,8 @@ public final class PartHost {
     public record Request(UUID target, Mode mode, ChangePart command, String user) {}
 
     /**
+     * The part after the request. An older broker responds to APPLY as if it had no such part.
+     *
      * @param rejection why ADMIT failed; otherwise empty
      * @param topicId 0 if there is no such part
      * @param map has no visible partitions if the part is soft-deleted
@@ -77,20 +79,24 @@ public final class PartHost {
                 if (failure != null) {
                     throw BrokerError.retryLater(PartError.of(failure).text());
                 }
-                return new Response("", 0, 0, Optional.empty(), List.of(), Optional.empty());
+                return describe(request);
             });
         }
+        return completedFuture(describe(request));
+    }
+
+    private Response describe(Request request) {
         int fence = topics.parts().fenceOf(request.command.map().topicUuid());
         Optional<TopicView> part = topics.parts().find(request.command);
         int topicId = part.map(TopicView::topicId).orElse(0);
-        return completedFuture(new Response(
+        return new Response(
                 request.mode == Mode.ADMIT ? admit(request, part).orElse("") : "",
                 fence,
                 topicId,
                 part.flatMap(
                         found -> found.partitionMap().map(map -> found.isDeleted() ? map.withVisibleCount(0) : map)),
                 part.isEmpty() ? List.of() : broker.state().consumerGroups().subscribers(topicId),
-                request.mode == Mode.INSPECT ? part.map(TopicView::clusterWideSettings) : Optional.empty()));
+                request.mode == Mode.INSPECT ? part.map(TopicView::clusterWideSettings) : Optional.empty());
     }
 
     private Optional<String> admit(Request request, Optional<TopicView> part) {

@@ -129,20 +129,30 @@ final class PartReconciler {
 
     /** Takes steps until none is left. */
     CompletableFuture<Void> reconcile(int topicId) {
+        return reconcile(topicId, Map.of());
+    }
+
+    /**
+     * Takes steps until none is left.
+     *
+     * @param known the latest responses about a new topic's parts, by broker group. They replace the first inspection. If one is
+     *     outdated, its fence is too, so the step fails without an effect on that part
+     */
+    CompletableFuture<Void> reconcile(int topicId, Map<String, Response> known) {
         runCounts.merge(topicId, 1, Integer::sum);
-        return takeSteps(topicId)
+        return takeSteps(topicId, known)
                 .whenComplete((done, failure) ->
                         runCounts.computeIfPresent(topicId, (id, count) -> count == 1 ? null : count - 1));
     }
 
-    private CompletableFuture<Void> takeSteps(int topicId) {
+    private CompletableFuture<Void> takeSteps(int topicId, Map<String, Response> known) {
         // Only a survey that begins after a topic's creation proves that no other broker group has the name.
         TopicView topic = topics.topicIncludingDeleted(topicId).orElse(null);
         return topic == null
                 ? completedFuture(null)
                 : survey(topic.name(), topic.clusterWideSettings())
                         .thenCompose(round -> needsStep(topic, round)
-                                ? step(topic, round).thenCompose(done -> takeSteps(topicId))
+                                ? step(topic, round, known).thenCompose(next -> takeSteps(topicId, next))
                                 : completedFuture(null));
     }
 
@@ -178,13 +188,14 @@ final class PartReconciler {
         return topic.partitionMap().or(() -> lostMap(topic, round)).orElseThrow();
     }
 
-    private CompletableFuture<?> step(TopicView topic, PartRound round) {
+    /** Returns a future of the responses that the next step may use. */
+    private CompletableFuture<Map<String, Response>> step(
+            TopicView topic, PartRound round, Map<String, Response> known) {
         PartitionMap map = mapOf(topic, round);
         if (topic.partitionMap().isEmpty()) {
-            return round.commit(topic, STORE, map);
+            return withoutResponses(round.commit(topic, STORE, map));
         }
-        var inspected =
-                round.inspect(map.groups().stream().filter(round::isAvailable).toList(), map);
+        var inspected = round.inspectAvailable(map, known);
         // The decision must be current after the fences were read. Any later one then overtakes its commands.
         var confirmed = inspected.thenCompose(parts ->
                 broker.localLeader().confirm().handleAsync((any, failure) -> failure == null, broker.workers()));
@@ -197,11 +208,15 @@ final class PartReconciler {
             var copies = Stream.concat(round.maps(), parts.values().stream().flatMap(part -> part.map().stream()));
             PartitionMap longest = copies.reduce(map, PartitionMap::mergedWith);
             if (!longest.equals(map)) {
-                return round.commit(topic, STORE, longest);
+                return withoutResponses(round.commit(topic, STORE, longest));
             }
             boolean removes = map.isBeingDeleted() || map.pending() == Operation.UNPIN;
-            return removes ? remove(topic, map, round, parts) : extend(topic, map, round, parts);
+            return removes ? withoutResponses(remove(topic, map, round, parts)) : extend(topic, map, round, parts);
         });
+    }
+
+    private static CompletableFuture<Map<String, Response>> withoutResponses(CompletableFuture<Void> step) {
+        return step.thenApply(done -> Map.of());
     }
 
     /** Even a missing part gets the command, which overtakes a late creation. A forgotten broker group is skipped. */
@@ -212,7 +227,7 @@ final class PartReconciler {
                 .thenCompose(done -> round.commit(topic, action, map));
     }
 
-    private CompletableFuture<Void> extend(
+    private CompletableFuture<Map<String, Response>> extend(
             TopicView topic, PartitionMap map, PartRound round, Map<String, Response> parts) {
         if (map.visibleCount() == 0) {
             round.requireWholeCluster();
@@ -220,7 +235,7 @@ final class PartReconciler {
             if (rivals.stream().anyMatch(rival -> losesTo(map, rival))) {
                 long untilMillis = broker.clock().millis() + UndoWindow.UNDELETE_PERIOD.toMillis();
                 Operation undo = map.pending() == Operation.ADOPT ? Operation.UNPIN : Operation.DELETE;
-                return round.commit(topic, STORE, map.withPending(undo, untilMillis));
+                return withoutResponses(round.commit(topic, STORE, map.withPending(undo, untilMillis)));
             }
             retryIf(!rivals.isEmpty());
         }
@@ -229,10 +244,22 @@ final class PartReconciler {
                 .filter(group -> reveals || round.isAvailable(group))
                 .toList();
         Action last = map.visibleCount() == 0 && map.permittedGroups().size() == 1 ? Action.KEEP_ONLY_PIN : STORE;
-        return round.apply(outdated, STORE, map, parts)
-                .thenCompose(done -> reveals
-                        ? round.commit(topic, last, map.withoutPending().withVisibleCount(map.size()))
-                        : completedFuture(null));
+        return round.apply(outdated, STORE, map, parts).thenCompose(applied -> {
+            if (!reveals) {
+                return completedFuture(Map.of());
+            }
+            // Only new topics have fences that concurrent changes are unlikely to share.
+            Map<String, Response> reusable = map.visibleCount() == 0 ? storedParts(applied) : Map.of();
+            return round.commit(topic, last, map.withoutPending().withVisibleCount(map.size()))
+                    .thenApply(done -> reusable);
+        });
+    }
+
+    /** An older broker does not describe the part that it has stored. */
+    private static Map<String, Response> storedParts(Map<String, Response> applied) {
+        Map<String, Response> described = new TreeMap<>(applied);
+        described.values().removeIf(part -> part.topicId() == 0);
+        return described;
     }
 
     /** Of two new topics, the one with the lower UUID waits for the other, which may not have seen it. */

@@ -161,6 +161,19 @@ record PartRound(
         return send(groups, Mode.INSPECT, "", group -> new ChangePart(STORE, group, 0, 0, part(map, List.of())));
     }
 
+    /** Inspects the available parts, except those of other broker groups that have a known response. */
+    CompletableFuture<NavigableMap<String, Response>> inspectAvailable(PartitionMap map, Map<String, Response> known) {
+        List<String> available = map.groups().stream().filter(this::isAvailable).toList();
+        List<String> asked = available.stream()
+                .filter(group -> group.equals(own) || !known.containsKey(group))
+                .toList();
+        return inspect(asked, map).thenApply(parts -> {
+            known.forEach(parts::putIfAbsent);
+            parts.keySet().retainAll(available);
+            return parts;
+        });
+    }
+
     /** Checks that all parts can follow the map. */
     CompletableFuture<NavigableMap<String, Response>> admit(
             String user, PartitionMap map, int ownTopicId, List<Subscriber> readers) {
@@ -172,7 +185,8 @@ record PartRound(
     }
 
     /** Changes the parts in these broker groups, unless they have changed since they were inspected. */
-    CompletableFuture<?> apply(List<String> groups, Action action, PartitionMap map, Map<String, Response> inspected) {
+    CompletableFuture<NavigableMap<String, Response>> apply(
+            List<String> groups, Action action, PartitionMap map, Map<String, Response> inspected) {
         return send(groups, Mode.APPLY, "", group -> {
             Response state = Objects.requireNonNull(inspected.get(group));
             List<Subscriber> readers = action == STORE && state.topicId() == 0 ? subscribersOf(inspected) : List.of();

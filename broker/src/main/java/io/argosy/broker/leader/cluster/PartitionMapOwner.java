@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -49,6 +50,9 @@ public final class PartitionMapOwner {
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
+
+    /** The owner's part, and the responses with which the broker groups have admitted theirs. */
+    private record NewTopic(TopicView part, Map<String, Response> admitted) {}
 
     private final BrokerGroupCluster cluster;
     private final BrokerGroupCluster.Dependencies broker;
@@ -85,16 +89,19 @@ public final class PartitionMapOwner {
     /** Creates a pinned topic, whose partitions take the broker groups in turn. Returns a future of the owner's part. */
     public CompletableFuture<TopicView> create(
             String user, CreateTopic topic, List<String> groups, List<Subscriber> readers) {
-        var stored = retry(
+        CompletableFuture<NewTopic> stored = retry(
                 false,
                 () -> reconciler.survey(topic.name(), topic.settings()).thenCompose(round -> {
                     rejectIf(!groups.get(0).equals(round.own()), "send the request to broker group " + groups.get(0));
                     var first = PartitionMap.of(newUuid(), List.of(round.own())).withVisibleCount(0);
                     requireFreeName(round, first);
                     PartitionMap map = plan(round, first, topic.type(), topic.queueCount(), groups);
-                    return round.admit(user, map, 0, readers).thenCompose(any -> round.commit(STORE, 0, map, readers));
+                    return round.admit(user, map, 0, readers)
+                            .thenCompose(admitted -> round.commit(STORE, 0, map, readers)
+                                    .thenApply(outcome ->
+                                            new NewTopic(((TopicCommandOutcome.Created) outcome).topic(), admitted)));
                 }));
-        return stored.thenCompose(outcome -> finishAsPinned(((TopicCommandOutcome.Created) outcome).topic()));
+        return stored.thenCompose(created -> finishAsPinned(created.part, created.admitted));
     }
 
     /** Pins a topic. If it is spread, the queues of all its broker groups become partitions, and this one owns the map. */
@@ -301,14 +308,27 @@ public final class PartitionMapOwner {
     }
 
     private CompletableFuture<TopicView> finishAsPinned(TopicView topic) {
-        var lost = new PartError(Kind.NAME_TAKEN, "another request has created or changed the topic at the same time");
+        return finishAsPinned(topic, Map.of());
+    }
+
+    private CompletableFuture<TopicView> finishAsPinned(TopicView topic, Map<String, Response> admitted) {
         int id = topic.topicId();
-        return finish(id)
-                .thenApply(done -> topics.topic(id).filter(TopicView::pinned).orElseThrow(() -> lost));
+        return finish(id, admitted)
+                .thenApply(done -> topics.topic(id)
+                        .filter(TopicView::pinned)
+                        .orElseThrow(() -> new PartError(
+                                Kind.NAME_TAKEN, "another request has created or changed the topic at the same time")));
     }
 
     private CompletableFuture<Void> finish(int topicId) {
-        return retry(true, () -> reconciler.reconcile(topicId)).exceptionally(failure -> {
+        return finish(topicId, Map.of());
+    }
+
+    private CompletableFuture<Void> finish(int topicId, Map<String, Response> admitted) {
+        var isFirstAttempt = new AtomicBoolean(true);
+        Supplier<CompletableFuture<Void>> attempt =
+                () -> reconciler.reconcile(topicId, isFirstAttempt.getAndSet(false) ? admitted : Map.of());
+        return retry(true, attempt).exceptionally(failure -> {
             String reason = PartError.of(failure).text();
             throw new PartError(Kind.UNFINISHED, "the change is stored, and will be finished automatically: " + reason);
         });

@@ -48,7 +48,7 @@ public final class AdminListener implements AutoCloseable {
     private final BlockingRpcExecutor userExecutor;
     private final BlockingRpcExecutor delegatedExecutor;
     private final ServerServiceDefinition adminServiceForClientPort;
-    private final DelegatedAdmin delegatedAdmin;
+    private final DelegatedAdminService delegatedAdmin;
     private final PeerAdminClient leaderAdmin;
     private final FeatureLevelHandler features;
 
@@ -80,7 +80,13 @@ public final class AdminListener implements AutoCloseable {
         AuditEventFormatter formatter =
                 new AuditEventFormatter(dependencies.state().settings());
         AdminRpcTable rpcTable = new AdminRpcTable(
-                dependencies, leaderAdmin, task -> adminExecutor.executeFor("", task), features, changes, clock);
+                dependencies,
+                leaderAdmin,
+                task -> adminExecutor.executeFor("", task),
+                features,
+                changes,
+                new TopicBatchRpc(this::delegatedService),
+                clock);
         ServerServiceDefinition service = rpcTable.service();
         ClientAuthorizer authorizer = dependencies.authorizer();
 
@@ -113,6 +119,10 @@ public final class AdminListener implements AutoCloseable {
     }
 
     public DelegatedAdmin delegatedAdmin() {
+        return delegatedAdmin;
+    }
+
+    private DelegatedAdminService delegatedService() {
         return delegatedAdmin;
     }
 

@@ -66,6 +66,7 @@ final class AdminRpcTable {
             Executor executor,
             FeatureLevelHandler features,
             AuditRecorder changes,
+            TopicBatchRpc topicBatches,
             InstantSource clock) {
         this.dependencies = dependencies;
         this.peerClient = peerClient;
@@ -389,6 +390,7 @@ final class AdminRpcTable {
         addUnauditedRpc(AdminGrpc.getAutoCreateTopicsMethod(), RequiredAccess.clusterSecret(), metadata::autoCreate);
         var others = new BrokerGroupRpcHandler(dependencies.leader());
         addUnauditedRpc(AdminGrpc.getSurveyBrokerGroupMethod(), RequiredAccess.clusterSecret(), others::survey);
+        addUnauditedRpc(AdminGrpc.getCreateTopicBatchMethod(), RequiredAccess.clusterSecret(), topicBatches::serve);
         var preparations = new TopicPreparationRpc(others);
         addUnauditedRpc(AdminGrpc.getPrepareTopicsMethod(), RequiredAccess.clusterSecret(), preparations::serve);
         addUnauditedRpc(AdminGrpc.getForwardOffsetsMethod(), RequiredAccess.clusterSecret(), others::execute);

@@ -6,6 +6,8 @@ import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.transaction.ProducerTransactionTable;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.PassedOnBy;
@@ -18,9 +20,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Calls this replica's admin service in process, and that of another broker group through its admin port.
@@ -38,8 +42,25 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
         return peers.delegate(List.of(target), target.name(), caller, method, request);
     }
 
-    @SuppressWarnings("unchecked") // Each handler is stored under the name of its own RPC.
+    @Override
+    public List<CompletableFuture<CreateTopicResponse>> createTopics(
+            PassedOnBy caller, BrokerGroup target, List<CreateTopicRequest> requests) {
+        Function<CreateTopicRequest, CompletableFuture<CreateTopicResponse>> singleCall =
+                request -> call(caller, target, AdminGrpc.getCreateTopicMethod(), request);
+        if (target.name().equals(dependencies.groupName())) {
+            return requests.stream().map(singleCall).toList();
+        }
+        return TopicBatchRpc.send(
+                requests, batch -> call(caller, target, AdminGrpc.getCreateTopicBatchMethod(), batch), singleCall);
+    }
+
     private <Q, A> CompletableFuture<A> callInProcess(PassedOnBy by, MethodDescriptor<Q, A> method, Q request) {
+        return callInProcess(by, method, request, PeerAdminClient.TIMEOUT);
+    }
+
+    @SuppressWarnings("unchecked") // Each handler is stored under the name of its own RPC.
+    <Q, A> CompletableFuture<A> callInProcess(
+            PassedOnBy by, MethodDescriptor<Q, A> method, Q request, Duration waitMax) {
         var handler = (ServerCallHandler<Q, A>)
                 service.getMethod(method.getFullMethodName()).getServerCallHandler();
         var caller = new AdminCaller(
@@ -50,7 +71,7 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
                 dependencies.authorizer().table());
         var call = new UnaryCall<>(method);
         Context.CancellableContext context = Context.ROOT.withCancellation();
-        var timeout = dependencies.controls().timers().schedule(PeerAdminClient.TIMEOUT.toNanos(), () -> {
+        var timeout = dependencies.controls().timers().schedule(waitMax.toNanos(), () -> {
             call.close(Status.DEADLINE_EXCEEDED, new Metadata());
             context.close();
         });

@@ -3,6 +3,8 @@ package io.argosy.broker.protocol.common;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.broker.state.transaction.ProducerTransactionTable;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.TopicInfo;
@@ -22,6 +24,10 @@ public interface DelegatedAdmin {
      * @param caller without a user, lists are not filtered
      */
     <Q, A> CompletableFuture<A> call(PassedOnBy caller, BrokerGroup target, MethodDescriptor<Q, A> method, Q request);
+
+    /** Like one {@link #call} for each request, but the requests share a remote call. Returns the futures in their order. */
+    List<CompletableFuture<CreateTopicResponse>> createTopics(
+            PassedOnBy caller, BrokerGroup target, List<CreateTopicRequest> requests);
 
     /** Like {@link #call}, for the status of the leader of this replica's broker group. */
     CompletableFuture<DescribeReplicaResponse> describeLeader(BrokerGroup own);

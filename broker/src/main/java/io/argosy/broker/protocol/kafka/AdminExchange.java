@@ -6,11 +6,14 @@ import com.google.protobuf.Message;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
+import io.argosy.broker.state.topic.PartTable;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CheckChangesRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
@@ -32,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -49,12 +53,16 @@ final class AdminExchange {
 
     static final long RESULT_BYTES = 512;
 
+    private record Creation(CreateTopicRequest request, Function<AdminCode, KafkaError> errors) {}
+
     final BrokerServices services;
     final DelegatedAdmin admin;
     final AdminAccess access;
     final KafkaCall<?> call;
     private final KafkaError retriableError;
     private final Map<String, CompletableFuture<TopicConfigs>> configsByBrokerGroup = new ConcurrentHashMap<>();
+    private final Map<BrokerGroup, CallBatcher<Creation, CreateTopicResponse>> creationsByHost =
+            new ConcurrentHashMap<>();
 
     /** The latest calls to each broker group, oldest first. Guarded by itself. */
     private final Map<String, Deque<CompletableFuture<?>>> callsByBrokerGroup = new HashMap<>();
@@ -208,24 +216,48 @@ final class AdminExchange {
         var ended = new CompletableFuture<Void>();
         return turnIn(target, ended)
                 .thenCompose(turn -> {
-                    if (call.isCancelled() || call.elapsedNanos() > stepsEndNanos) {
-                        throw retriable("the request ran out of time before this resource; try again");
-                    }
-                    return admin.call(caller, target, method, request)
-                            .handleAsync(
-                                    (response, failure) -> {
-                                        if (failure != null) {
-                                            throw rejectionOf(
-                                                    target,
-                                                    Status.fromThrowable(failure)
-                                                            .getCode());
-                                        }
-                                        requireSuccess(response, errors);
-                                        return response;
-                                    },
-                                    call::execute);
+                    requireTimeForStep();
+                    return checked(target, admin.call(caller, target, method, request), errors);
                 })
                 .whenComplete((response, failure) -> ended.complete(null));
+    }
+
+    /** Like {@link #send}, in a batch with the other topics of this request. */
+    CompletableFuture<CreateTopicResponse> createTopic(
+            BrokerGroup host, CreateTopicRequest request, Function<AdminCode, KafkaError> errors) {
+        return creationsByHost.computeIfAbsent(host, this::newBatcher).send(new Creation(request, errors));
+    }
+
+    /** A batch stays within the host's share of the fences, so that its topics do not overtake each other. */
+    private CallBatcher<Creation, CreateTopicResponse> newBatcher(BrokerGroup host) {
+        int share = PartTable.FENCES / services.routes().allBrokerGroups().size();
+        return new CallBatcher<>(Math.max(1, Math.min(share, CALLS_PER_BROKER_GROUP_MAX)), batch -> {
+            requireTimeForStep();
+            var requests = batch.stream().map(Creation::request).toList();
+            var responses = admin.createTopics(AdminAccess.auditedCaller(call), host, requests);
+            return IntStream.range(0, batch.size())
+                    .mapToObj(i -> checked(host, responses.get(i), batch.get(i).errors))
+                    .toList();
+        });
+    }
+
+    private void requireTimeForStep() {
+        if (call.isCancelled() || call.elapsedNanos() > stepsEndNanos) {
+            throw retriable("the request ran out of time before this resource; try again");
+        }
+    }
+
+    private <A extends Message> CompletableFuture<A> checked(
+            BrokerGroup target, CompletableFuture<A> adminCall, Function<AdminCode, KafkaError> errors) {
+        return adminCall.handleAsync(
+                (response, failure) -> {
+                    if (failure != null) {
+                        throw rejectionOf(target, Status.fromThrowable(failure).getCode());
+                    }
+                    requireSuccess(response, errors);
+                    return response;
+                },
+                call::execute);
     }
 
     /** Returns a future that completes when a further call to the broker group may start. */

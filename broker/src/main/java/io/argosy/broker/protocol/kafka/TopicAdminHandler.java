@@ -55,6 +55,7 @@ record TopicAdminHandler(AdminExchange exchange) {
     CompletableFuture<CreateTopics.Response> create(CreateTopics.Request request) {
         var names = request.topics().stream().map(CreateTopics.RequestTopic::name);
         return new TopicChanges(exchange, request.timeoutMs(), names, List.of())
+                .inBatches()
                 .apply(
                         request.topics(),
                         CreateTopics.RequestTopic::name,
@@ -198,7 +199,7 @@ record TopicAdminHandler(AdminExchange exchange) {
             }
             return AdminExchange.topicError(code);
         };
-        return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), errors)
+        return exchange.createTopic(host, creation.build(), errors)
                 .thenCompose(created -> created.getTopic().getPinned()
                         ? completedFuture(created)
                         : pin(host, name).thenApply(ended -> created))

@@ -37,6 +37,9 @@ final class TopicChanges {
     /** More changes would share fences, and overtake each other. {@link AdminExchange} limits the calls to each broker group. */
     private static final int CONCURRENT_CHANGES = PartTable.FENCES;
 
+    /** Keeps the next batch of each broker group full while one is in flight. */
+    private static final int CONCURRENT_BATCHED_CHANGES = 4 * PartTable.FENCES;
+
     /** @param beforeUnconfirmed the topics before the first attempt that may have taken effect, if there was one */
     record Attempt(TopicLookup topics, Optional<TopicLookup> beforeUnconfirmed) {}
 
@@ -48,6 +51,7 @@ final class TopicChanges {
     private final long roundsEndNanos;
 
     private volatile boolean isConnectionClosing;
+    private int concurrency = CONCURRENT_CHANGES;
 
     TopicChanges(AdminExchange exchange, int timeoutMillis, Stream<String> names, List<UUID> ids) {
         this.exchange = exchange;
@@ -55,6 +59,12 @@ final class TopicChanges {
         this.ids = ids;
         Duration timeout = Duration.ofMillis(timeoutMillis > 0 ? timeoutMillis : DEFAULT_TIMEOUT_MILLIS);
         this.roundsEndNanos = Math.min(timeout.toNanos(), TIMEOUT_MAX.toNanos()) / 10 * 9;
+    }
+
+    /** Starts more actions at a time, because they wait for their batch. */
+    TopicChanges inBatches() {
+        concurrency = CONCURRENT_BATCHED_CHANGES;
+        return this;
     }
 
     /** Returns a result for each distinct key, in order. The action may throw an {@link AdminRejection}, or fail with one. */
@@ -89,10 +99,7 @@ final class TopicChanges {
                         names.stream(),
                         ids,
                         topics -> ResourceBatch.run(
-                                        changes,
-                                        CONCURRENT_CHANGES,
-                                        change -> change.attempt(topics),
-                                        exchange.call::execute)
+                                        changes, concurrency, change -> change.attempt(topics), exchange.call::execute)
                                 .thenAccept(outcomes -> {
                                     for (int i = 0; i < changes.size(); i++) {
                                         changes.get(i).accept(outcomes.get(i), topics);

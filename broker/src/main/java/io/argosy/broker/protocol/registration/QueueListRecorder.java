@@ -38,6 +38,8 @@ public final class QueueListRecorder {
 
     private static final int TOPICS_PER_POLL = 100;
     private static final int POLLS_PER_PASS_MAX = 20;
+    private static final int BURST_CHANGES_MIN = 50;
+    private static final int POSTPONED_POLLS_MAX = 20;
 
     private final ReplicatedState state;
     private final RouteSource routes;
@@ -48,6 +50,11 @@ public final class QueueListRecorder {
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
     private final AtomicInteger pollCount = new AtomicInteger();
+
+    // Guarded by this.
+    private long versionAtLastPoll;
+    private int proposedAtLastPoll;
+    private long postponedPolls;
 
     public QueueListRecorder(
             ReplicatedState state,
@@ -79,6 +86,22 @@ public final class QueueListRecorder {
         if (stored != count && (stored > 0 || allServeQueueLists.getAsBoolean())) {
             propose(new SetBrokerNameCount(clock.millis(), count));
         }
+        if (!postponesForChanges()) {
+            recordOtherHosts(own);
+        }
+    }
+
+    /** While many topics are changing, their hosts are incomplete, and recording them would delay the changes. */
+    private synchronized boolean postponesForChanges() {
+        long version = state.topics().version();
+        boolean isBurst = version - versionAtLastPoll - proposedAtLastPoll > BURST_CHANGES_MIN;
+        versionAtLastPoll = version;
+        proposedAtLastPoll = 0;
+        postponedPolls = isBurst ? postponedPolls + 1 : 0;
+        return isBurst && postponedPolls <= POSTPONED_POLLS_MAX;
+    }
+
+    private void recordOtherHosts(RouteSource.BrokerGroup own) {
         List<TopicView> candidates = state.topics()
                 .topicsMatching(topic -> keepsOtherHosts(topic)
                         || !topic.queueList().otherHosts().isEmpty());
@@ -135,6 +158,9 @@ public final class QueueListRecorder {
     }
 
     private void propose(Command command) {
+        synchronized (this) {
+            proposedAtLastPoll++;
+        }
         inFlight.incrementAndGet();
         proposer.propose(command, outcome -> {
             inFlight.decrementAndGet();

@@ -98,6 +98,9 @@ final class AdminDependencyStubs implements AutoCloseable {
                 Runnable::run,
                 new FeatureLevelHandler(dependencies.leader().featureLevelComponents(), peerClient),
                 new AuditRecorder(dependencies, peerClient, CLOCK),
+                new TopicBatchRpc(() -> {
+                    throw new AssertionError("an empty batch calls nothing");
+                }),
                 CLOCK);
     }
 

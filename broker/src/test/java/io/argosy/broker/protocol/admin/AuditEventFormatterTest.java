@@ -106,6 +106,7 @@ class AuditEventFormatterTest {
                         "ListTopicUses",
                         "ChangePart",
                         "PrepareTopics",
+                        "CreateTopicBatch",
                         "ConfirmLeader",
                         "AutoCreateTopics",
                         "SurveyBrokerGroup",

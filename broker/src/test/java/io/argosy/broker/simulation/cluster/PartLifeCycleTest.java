@@ -456,6 +456,36 @@ final class PartLifeCycleTest {
     }
 
     @Test
+    void firstMetadataAfterAnOutageHasTheLeaderOfTheBrokerGroup() {
+        SimulatedLeader stopped = leader("g3");
+        world.stop("g3");
+        assertThat(world.await(leader("g1").metadata.describeCluster()).others())
+                .anyMatch(group -> group.leader().isEmpty());
+        world.run(500);
+
+        world.restart(stopped);
+
+        assertThat(world.await(leader("g1").metadata.describeCluster()).others())
+                .hasSize(2)
+                .allMatch(group -> group.leader().isPresent());
+    }
+
+    @Test
+    void creationFinishesAlthoughAFenceRisesAfterTheAdmission() {
+        leader("g2").cluster.partHost().setQuotas(request -> {
+            ChangePart admitted = request.command();
+            int fence =
+                    leader("g2").replica.topics.parts().fenceOf(admitted.map().topicUuid());
+            leader("g2").propose(new ChangePart(Action.UNPIN, "g2", fence, 0, admitted.part()));
+            return Optional.empty();
+        });
+
+        create("g1", "g2", "g3");
+
+        assertThat(GROUPS).allMatch(group -> mapIn(group).visibleCount() == 3);
+    }
+
+    @Test
     void everyOperationFinishesAfterCrashesAndLateCalls() {
         int visibleMaps = 0;
         for (int seed = 1; seed <= Integer.getInteger("parts.seeds", 15); seed++) {

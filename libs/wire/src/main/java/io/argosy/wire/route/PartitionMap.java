@@ -157,6 +157,11 @@ public final class PartitionMap {
         if (!includes(other) && !other.includes(this)) {
             return this;
         }
+        if (other.size() <= size()
+                && other.visibleCount() <= visibleCount()
+                && permittedGroups().containsAll(other.permittedGroups())) {
+            return this;
+        }
         PartitionMap longer = other.size() > size() ? other : this;
         return longer.grownTo(0, other.permittedGroups(), any -> true)
                 .withVisibleCount(Math.max(visibleCount(), other.visibleCount()))
