@@ -75,6 +75,7 @@ final class GoldenLevel23Features {
                 writer, cluster.broker(cluster.awaitLeader()).leader().state());
     }
 
+    /** A partition map of level 22 has partitions under the host's name, so the coordinator keeps this copy. */
     private static void copyOffsets(GoldenWriter writer, LocalCluster cluster) throws Exception {
         Broker leader = cluster.broker(cluster.awaitLeader());
         long epoch = leader.leader().state().consumerGroups().coordinatorEpoch();
@@ -84,7 +85,7 @@ final class GoldenLevel23Features {
                 epoch,
                 COPIED_HOST,
                 List.of(
-                        new OffsetCopyChange.Begin(new CopyOrigin("g9", 0, epoch, 0)),
+                        new OffsetCopyChange.Begin(new CopyOrigin("g1", 0, epoch, 0)),
                         new OffsetCopyChange.Loaded(),
                         new OffsetCopyChange.Confirm(
                                 GROUP,
