@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What this broker group knows about those that had its name before. Thread-safe. */
+/** The earlier broker groups of this one's name, and its own restores. Thread-safe. */
 public record Predecessors(BrokerGroupCluster cluster, BrokerGroupCluster.Dependencies broker) {
     private static final Logger log = LoggerFactory.getLogger(Predecessors.class);
 

@@ -176,7 +176,7 @@ final class AdminExchange {
                 name -> query(group, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
                         .handle((status, failure) -> {
                             if (failure != null) {
-                                // Nothing has been changed yet, whatever became of the query.
+                                // The query changes nothing, so a retry is safe even if its outcome is unknown.
                                 throw retriable(AdminRejection.from(failure).reason);
                             }
                             return new TopicConfigs(admin, group.replicas().size(), status);

@@ -28,7 +28,7 @@ final class ResourceBatch<T, V> {
     private final AtomicInteger unfinishedCount;
     private final CompletableFuture<List<Outcome<V>>> result = new CompletableFuture<>();
 
-    /** The number of actions that may start now. Whoever raises it from 0 starts them. */
+    /** The number of actions that may start now. The thread that raises it from 0 starts them. */
     private final AtomicInteger permits;
 
     private int startedCount;

@@ -3,7 +3,6 @@ package io.argosy.broker.state.offsetcopy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.state.group.CommittedOffset;
-import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
 import io.argosy.broker.state.offsetcopy.CopiedOffset.Pending;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Announce;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Begin;
@@ -175,7 +174,7 @@ final class OffsetCopyCodec {
         out.writeBoolNoTag(report.staged());
         out.writeBoolNoTag(report.oversized());
         out.writeUInt32NoTag(report.offsets().size());
-        for (Map.Entry<Key, CopiedOffset> offset : report.offsets().entrySet()) {
+        for (Map.Entry<CopiedOffset.Key, CopiedOffset> offset : report.offsets().entrySet()) {
             write(out, offset.getKey());
             write(out, offset.getValue());
         }
@@ -189,13 +188,13 @@ final class OffsetCopyCodec {
         return report;
     }
 
-    private static void write(CodedOutputStream out, Key key) throws IOException {
+    private static void write(CodedOutputStream out, CopiedOffset.Key key) throws IOException {
         write(out, key.topicUuid());
         out.writeUInt32NoTag(key.partition());
     }
 
-    private static Key readKey(CodedInputStream in) throws IOException {
-        return new Key(readUuid(in), in.readUInt32());
+    private static CopiedOffset.Key readKey(CodedInputStream in) throws IOException {
+        return new CopiedOffset.Key(readUuid(in), in.readUInt32());
     }
 
     private static void write(CodedOutputStream out, Pending commit) throws IOException {

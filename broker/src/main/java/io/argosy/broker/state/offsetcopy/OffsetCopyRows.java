@@ -2,7 +2,6 @@ package io.argosy.broker.state.offsetcopy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
 import io.argosy.broker.state.offsetcopy.OffsetCopyTable.Host;
 import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
@@ -60,23 +59,25 @@ final class OffsetCopyRows {
         });
     }
 
-    Optional<CopiedOffset> readOffset(UUID host, String group, Key key) {
+    Optional<CopiedOffset> readOffset(UUID host, String group, CopiedOffset.Key key) {
         return store.get(Family.META, keyOf(host, group, key)).map(OffsetCopyRows::decodeOffset);
     }
 
-    Map<Key, CopiedOffset> readOffsets(UUID host, String group) {
-        Map<Key, CopiedOffset> offsets = new LinkedHashMap<>();
+    Map<CopiedOffset.Key, CopiedOffset> readOffsets(UUID host, String group) {
+        Map<CopiedOffset.Key, CopiedOffset> offsets = new LinkedHashMap<>();
         byte[] groupKey = keyOf(host, group);
         store.scan(Family.META, append(groupKey, (byte) 0), append(groupKey, (byte) 1), (key, value) -> {
             ByteBuffer suffix = ByteBuffer.wrap(key).position(groupKey.length + 1);
-            offsets.put(new Key(new UUID(suffix.getLong(), suffix.getLong()), suffix.getInt()), decodeOffset(value));
+            offsets.put(
+                    new CopiedOffset.Key(new UUID(suffix.getLong(), suffix.getLong()), suffix.getInt()),
+                    decodeOffset(value));
             return true;
         });
         return offsets;
     }
 
     /** Like {@link #readOffset}, but includes the changes of the current log entry. */
-    Optional<CopiedOffset> currentOffset(UUID host, String group, Key key) {
+    Optional<CopiedOffset> currentOffset(UUID host, String group, CopiedOffset.Key key) {
         return Optional.ofNullable(unwritten.get(ByteBuffer.wrap(keyOf(host, group, key))))
                 .or(() -> readOffset(host, group, key));
     }
@@ -92,15 +93,15 @@ final class OffsetCopyRows {
         writes.put(keyOf(host, group), OffsetCopyCodec.encode(out -> OffsetCopyCodec.write(out, status)));
     }
 
-    void putOffset(UUID host, String group, Key key, CopiedOffset offset) {
+    void putOffset(UUID host, String group, CopiedOffset.Key key, CopiedOffset offset) {
         byte[] rowKey = keyOf(host, group, key);
         unwritten.put(ByteBuffer.wrap(rowKey), offset);
         writes.put(rowKey, OffsetCopyCodec.encode(out -> OffsetCopyCodec.write(out, offset)));
     }
 
     /** Writes only the differences. Range deletions at this rate would slow down the store's readers. */
-    void replaceOffsets(UUID host, String group, Map<Key, CopiedOffset> offsets) {
-        Map<Key, CopiedOffset> former = readOffsets(host, group);
+    void replaceOffsets(UUID host, String group, Map<CopiedOffset.Key, CopiedOffset> offsets) {
+        Map<CopiedOffset.Key, CopiedOffset> former = readOffsets(host, group);
         offsets.forEach((key, offset) -> {
             if (!offset.equals(former.remove(key))) {
                 putOffset(host, group, key, offset);
@@ -138,7 +139,7 @@ final class OffsetCopyRows {
                 .array();
     }
 
-    private static byte[] keyOf(UUID host, String group, Key key) {
+    private static byte[] keyOf(UUID host, String group, CopiedOffset.Key key) {
         byte[] groupKey = keyOf(host, group);
         return ByteBuffer.allocate(groupKey.length + 1 + PARTITION_BYTES)
                 .put(groupKey)

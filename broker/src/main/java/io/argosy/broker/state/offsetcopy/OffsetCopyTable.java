@@ -2,7 +2,6 @@ package io.argosy.broker.state.offsetcopy;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.group.CommittedOffset;
-import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Announce;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Begin;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Confirm;
@@ -80,12 +79,12 @@ public final class OffsetCopyTable implements CommandApplier {
     }
 
     /** Returns one offset. May block on the state store. */
-    public Optional<CopiedOffset> offset(UUID host, String group, Key key) {
+    public Optional<CopiedOffset> offset(UUID host, String group, CopiedOffset.Key key) {
         return rows.readOffset(host, group, key);
     }
 
     /** Returns all offsets of a consumer group. May block on the state store. */
-    public Map<Key, CopiedOffset> offsets(UUID host, String group) {
+    public Map<CopiedOffset.Key, CopiedOffset> offsets(UUID host, String group) {
         return rows.readOffsets(host, group);
     }
 

@@ -44,7 +44,7 @@ final class OutageApplication {
         }
     }
 
-    /** What the application has done in one partition. */
+    /** The progress of the application in one partition. */
     static final class Progress {
 
         final BitSet processed = new BitSet();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.group.CommittedOffset;
-import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
 import io.argosy.broker.state.offsetcopy.CopiedOffset.Pending;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Announce;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Begin;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class OffsetCopyTableTest {
 
     private static final UUID HOST = new UUID(1, -1);
-    private static final Key KEY = new Key(new UUID(-2, 3), 4);
+    private static final CopiedOffset.Key KEY = new CopiedOffset.Key(new UUID(-2, 3), 4);
     private static final Begin BEGIN = new Begin(new CopyOrigin("g2", 1, 0, 2));
     private static final long TERM = 7;
 

@@ -20,7 +20,6 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
     }
 
     private static final Predicate<Scenario> TOPIC_EXISTS = scenario -> !scenario.model.isDeleted;
-    private static final Predicate<Scenario> IS_MAPPED = scenario -> scenario.layout.isMapped();
     private static final Predicate<Scenario> HAS_MESSAGES =
             TOPIC_EXISTS.and(scenario -> !scenario.model.entries.isEmpty());
 
@@ -112,17 +111,17 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation(
                     "send to the spread topic with Argosy",
                     3,
-                    IS_MAPPED,
+                    Scenario::isMapped,
                     (scenario, random) -> scenario.spread.sendWithArgosy(random)),
             new Operation(
                     "use the spread topic with Kafka",
                     4,
-                    IS_MAPPED,
+                    Scenario::isMapped,
                     (scenario, random) -> scenario.spread.useWithKafka(random)),
             new Operation(
                     "dead-letter in one broker group",
                     4,
-                    IS_MAPPED,
+                    Scenario::isMapped,
                     (scenario, random) -> scenario.spread.deadLetterOneBrokerGroup(random)),
             new Operation(
                     "delete the topic",
@@ -153,13 +152,13 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation(
                     "stop a participant",
                     1,
-                    TOPIC_EXISTS.and(IS_MAPPED),
+                    TOPIC_EXISTS.and(Scenario::isMapped),
                     (scenario, random) ->
                             Outages.stopBrokerGroup(scenario, random, pick(random, scenario.layout.participants()))),
             new Operation(
                     "restart a consumer while a participant is down",
                     2,
-                    TOPIC_EXISTS.and(IS_MAPPED),
+                    TOPIC_EXISTS.and(Scenario::isMapped),
                     Outages::restartConsumer),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),
             new Operation("restore", 1, scenario -> true, AdminOperations::restore),

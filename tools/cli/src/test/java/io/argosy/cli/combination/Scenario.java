@@ -118,6 +118,10 @@ final class Scenario implements AutoCloseable {
                 .untilAsserted(() -> admin(groups.get(0), stub -> stub.createTopic(request.build())));
     }
 
+    boolean isMapped() {
+        return layout.isMapped();
+    }
+
     private String journalTopic() {
         return topic + "-journal";
     }

@@ -8,7 +8,6 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.offsetcopy.CopiedOffset;
-import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
 import io.argosy.broker.state.offsetcopy.CopyStatus;
 import io.argosy.broker.state.offsetcopy.HostedOffsets;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange;
@@ -36,17 +35,20 @@ final class GroupSettlement {
     final String group;
 
     private final Optional<CopyStatus> status;
-    private final Map<Key, CopiedOffset> copied;
+    private final Map<CopiedOffset.Key, CopiedOffset> copied;
     private final Optional<HostedOffsets> report;
 
     /** The reported offsets, and the pending commits that the host has accepted since. */
-    private final Map<Key, CopiedOffset> hosted = new LinkedHashMap<>();
+    private final Map<CopiedOffset.Key, CopiedOffset> hosted = new LinkedHashMap<>();
 
     private boolean postponed;
 
     /** The status is empty if the copy lacks the consumer group, and the report is empty if the host does. */
     GroupSettlement(
-            String group, Optional<CopyStatus> status, Map<Key, CopiedOffset> copied, Optional<HostedOffsets> report) {
+            String group,
+            Optional<CopyStatus> status,
+            Map<CopiedOffset.Key, CopiedOffset> copied,
+            Optional<HostedOffsets> report) {
         this.group = group;
         this.status = status;
         this.copied = copied;
@@ -91,7 +93,7 @@ final class GroupSettlement {
      * The members have read from the confirmed offset to the pending one, so the host's value must be in that range. It is above the
      * confirmed offset if the response to a commit was lost. Members that found no offset may have started anywhere.
      */
-    private boolean continuesHostOffset(Key key, CopiedOffset offset) {
+    private boolean continuesHostOffset(CopiedOffset.Key key, CopiedOffset offset) {
         if (isOversized()) {
             return false;
         }
@@ -108,7 +110,9 @@ final class GroupSettlement {
                 .anyMatch(HostLink::isTemporary);
         result.acceptedOf(commit).forEach((partition, offset) -> {
             UUID topicUuid = Objects.requireNonNull(commit.topicUuids().get(partition.topic()));
-            hosted.put(new Key(topicUuid, partition.index()), CopiedOffset.confirmed(partition.topic(), offset));
+            hosted.put(
+                    new CopiedOffset.Key(topicUuid, partition.index()),
+                    CopiedOffset.confirmed(partition.topic(), offset));
         });
     }
 
@@ -145,7 +149,7 @@ final class GroupSettlement {
         return report.map(HostedOffsets::oversized).orElse(false);
     }
 
-    private static long latestOf(Map<Key, CopiedOffset> offsets, Key key) {
+    private static long latestOf(Map<CopiedOffset.Key, CopiedOffset> offsets, CopiedOffset.Key key) {
         return numberOf(Optional.ofNullable(offsets.get(key)).flatMap(CopiedOffset::latest));
     }
 

@@ -10,7 +10,6 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.offsetcopy.CopiedOffset;
-import io.argosy.broker.state.offsetcopy.CopiedOffset.Key;
 import io.argosy.broker.state.offsetcopy.CopyStatus;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange;
 import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Announce;
@@ -166,7 +165,10 @@ final class HostCopy {
     }
 
     /** Copies the offsets that the host has just accepted. */
-    void confirm(String group, Map<PartitionName, CommittedOffset> accepted, Function<PartitionName, Key> keys) {
+    void confirm(
+            String group,
+            Map<PartitionName, CommittedOffset> accepted,
+            Function<PartitionName, CopiedOffset.Key> keys) {
         if (table.host(host).isPresent() && !accepted.isEmpty()) {
             List<Confirm> changes = new ArrayList<>();
             accepted.forEach((partition, offset) ->
@@ -176,7 +178,7 @@ final class HostCopy {
     }
 
     /** Executes the lookup or commit of a member instead of the host. The future never fails. */
-    CompletableFuture<Result> serve(Operation operation, Function<PartitionName, Key> keys) {
+    CompletableFuture<Result> serve(Operation operation, Function<PartitionName, CopiedOffset.Key> keys) {
         requestCount++;
         CompletableFuture<Result> result =
                 operation.kind() == Kind.COMMIT ? defer(operation, keys) : lookUp(operation, keys);
@@ -188,7 +190,7 @@ final class HostCopy {
                 context.loop());
     }
 
-    private CompletableFuture<Result> defer(Operation commit, Function<PartitionName, Key> keys) {
+    private CompletableFuture<Result> defer(Operation commit, Function<PartitionName, CopiedOffset.Key> keys) {
         Map<OffsetCopyChange, PartitionName> partitions = new LinkedHashMap<>();
         commit.queues().forEach((partition, offset) -> {
             var pending = new CopiedOffset.Pending(
@@ -204,7 +206,7 @@ final class HostCopy {
     }
 
     /** Even without a new mark, the lookup waits for the writer, so that it sees the commits that were accepted before. */
-    private CompletableFuture<Result> lookUp(Operation lookup, Function<PartitionName, Key> keys) {
+    private CompletableFuture<Result> lookUp(Operation lookup, Function<PartitionName, CopiedOffset.Key> keys) {
         String group = lookup.group();
         return writer.write(statusOf(group).marked() ? List.of() : List.of(new OffsetCopyChange.Mark(group)))
                 .thenApplyAsync(
