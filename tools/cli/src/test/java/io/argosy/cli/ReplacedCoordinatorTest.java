@@ -60,7 +60,8 @@ final class ReplacedCoordinatorTest extends GrowingCluster {
                 beginAndSend(producer, "earlier", "g1", "g2");
             }
             kill("g2", "g1");
-            runOk("g1", "cluster home g1 --yes");
+            runOk("g1", "cluster home g1 --yes")
+                    .assertErrContains("g2 cannot be checked", "wait on all their partitions");
             var waiting = CompletableFuture.runAsync(successor::initTransactions, Background.THREADS);
             await().untilAsserted(() -> run("cluster status")
                     .assertOutContains(

@@ -84,7 +84,8 @@ final class TransactionAcrossBrokerGroupsTest extends GrowingCluster {
             other.beginTransaction();
             other.send(new ProducerRecord<>("near", "local")).get();
             other.commitTransaction();
-            assertFails(CliExitCodes.USAGE, "broker-group forget g2", "can be partial: patient");
+            run("broker-group forget g2")
+                    .assertFailed(CliExitCodes.USAGE, "consumer groups continue", "can be partial: patient");
             assertThat(commit).isNotDone();
 
             start(2);

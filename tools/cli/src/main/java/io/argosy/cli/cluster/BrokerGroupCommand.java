@@ -301,8 +301,11 @@ public final class BrokerGroupCommand extends ParentCommand {
                         connection.clusterLabel(),
                         () -> "the topics of broker group " + name
                                 + " can then be created elsewhere, where their offsets start again at 0."
-                                + " A topic that also has other broker groups keeps the lost partitions, and its consumer groups wait"
-                                + " until you start a new broker group of this name"
+                                + " A topic that also has other broker groups keeps the lost partitions, which are unavailable"
+                                + " until you start a new broker group of this name. Its Kafka consumer groups continue on the other"
+                                + " partitions. They wait instead if they use assign() or commit offsets in transactions, or if the"
+                                + " coordinator has moved during the outage, as it does now if " + name
+                                + " is the coordinator"
                                 + splitWarning(admin));
                 admin.request(
                         other,

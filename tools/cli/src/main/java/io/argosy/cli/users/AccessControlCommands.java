@@ -172,7 +172,7 @@ public final class AccessControlCommands {
                 Group home = admin.group(name);
                 List<String> warnings = admin.groups().stream()
                         .filter(other -> !other.name().equals(name))
-                        .flatMap(other -> transactionWarning(admin, other).stream())
+                        .flatMap(other -> coordinatorWarning(admin, other).stream())
                         .toList();
                 warnings.forEach(connection::printNote);
                 if (!confirmation.isConfirmed()) {
@@ -187,7 +187,7 @@ public final class AccessControlCommands {
         }
 
         /** Fails without {@code --yes} if a transaction is open, because an abort makes its records unreadable. */
-        private Optional<String> transactionWarning(AdminClient admin, Group other) {
+        private Optional<String> coordinatorWarning(AdminClient admin, Group other) {
             String effects =
                     " Kafka transactions. It aborts the open ones when it learns of the move, including those that Flink"
                             + " has prepared. Transactional applications must then create new producers";
@@ -199,7 +199,9 @@ public final class AccessControlCommands {
                 return Optional.of(
                         "warning: broker group " + other.name() + " cannot be checked, and may coordinate" + effects
                                 + ", which wait until it returns if their ID has an open transaction. If it may be running without"
-                                + " a connection to the other broker groups, stop it, because it could still commit");
+                                + " a connection to the other broker groups, stop it, because it could still commit."
+                                + " While it is down, Kafka consumer groups with a partition in it wait on all their partitions,"
+                                + " because a new coordinator has no copy of its offsets");
             }
             if (state.get().getOpenKafkaTransactions() > 0) {
                 confirmation.requireConfirmed(
