@@ -45,6 +45,10 @@ final class OffsetCopyTest {
     private static final String GROUP = "billing";
     private static final PartitionName HEALTHY = PARTITIONS.get(1);
     private static final PartitionName AFFECTED = PARTITIONS.get(2);
+
+    /** The partition of the topic that only "g3" has. */
+    private static final PartitionName UNREPORTED = new PartitionName("g3", 0);
+
     private static final Membership NON_MEMBER = new Membership(GROUP, new MemberName("", ""), -1);
 
     /** Covers the detection of a failure, and the time for which requests wait. */
@@ -162,6 +166,83 @@ final class OffsetCopyTest {
         assertFinds(consumer, 15);
         assertThat(world.await(consumer.fetch(Optional.empty())).offsets()).isEqualTo(inAllPartitions(15));
         assertThat(offsetAt(restart(host), GROUP)).contains(15L);
+    }
+
+    private static Map<PartitionName, CommittedOffset> inBothTopics(long offset) {
+        return Map.of(HEALTHY, new CommittedOffset(offset, ""), UNREPORTED, new CommittedOffset(offset, ""));
+    }
+
+    private SimulatedConsumer startAndCommitInBothTopics(long offset) {
+        SimulatedConsumer consumer = startAndCommit(offset);
+        assertThat(world.await(consumer.commit(inBothTopics(offset)))).isEmpty();
+        world.run(200);
+        return consumer;
+    }
+
+    /** The new leader has no report of the hosts that are down. */
+    private void restartCoordinator(SimulatedConsumer consumer) {
+        consumer.coordinator = restart(consumer.coordinator);
+        world.run(OUTAGE_MILLIS);
+    }
+
+    private Offsets lookUpUnreported(SimulatedConsumer consumer) {
+        return world.await(consumer.fetch(Optional.of(List.of(UNREPORTED))));
+    }
+
+    @Test
+    void restartedCoordinatorFindsTheTopicOfASingleHostInTheCopy() {
+        SimulatedConsumer consumer = startAndCommitInBothTopics(10);
+        SimulatedLeader host = stopHost();
+        restartCoordinator(consumer);
+
+        assertThat(lookUpUnreported(consumer).offsets()).containsEntry(UNREPORTED, new CommittedOffset(10, ""));
+        var first = consumer.commit(inBothTopics(14));
+        var second = consumer.commit(inBothTopics(15));
+        assertThat(world.await(first)).isEmpty();
+        assertThat(world.await(second)).isEmpty();
+
+        restart(host);
+        assertThat(lookUpUnreported(consumer).offsets()).containsEntry(UNREPORTED, new CommittedOffset(15, ""));
+        assertThat(world.await(consumer.commit(inBothTopics(20)))).isEmpty();
+    }
+
+    @Test
+    void unreportedTopicWaitsUnlessTheCopyIdentifiesThePartition() {
+        SimulatedConsumer consumer = startAndCommitInBothTopics(10);
+        stopHost();
+        restartCoordinator(consumer);
+
+        var uncopied = new PartitionName(UNREPORTED.topic(), 1);
+        assertThat(world.await(consumer.fetch(Optional.of(List.of(UNREPORTED, uncopied))))
+                        .errorsByTopic())
+                .containsOnlyKeys(UNREPORTED.topic());
+
+        var reply = new Reply<Map<PartitionName, BrokerError>>();
+        consumer.coordinator.coordinator.commit(
+                CALLER, consumer.membership, inBothTopics(15), Map.of(UNREPORTED.topic(), new UUID(1, 2)), reply);
+        assertThat(world.await(reply.future)).containsOnlyKeys(UNREPORTED);
+
+        // The topic may have been created again in the other broker group that is down.
+        world.stop("g2");
+        restartCoordinator(consumer);
+        assertThat(lookUpUnreported(consumer).errorsByTopic()).containsOnlyKeys(UNREPORTED.topic());
+    }
+
+    @Test
+    void unreportedTopicNeedsPermissionAndMembership() {
+        SimulatedConsumer consumer = startAndCommitInBothTopics(10);
+        stopHost();
+        restartCoordinator(consumer);
+
+        consumer.coordinator.authorizer = (caller, action, resource, name) -> !name.equals(UNREPORTED.topic());
+        assertThat(world.await(consumer.commit(inBothTopics(15))).get(UNREPORTED))
+                .returns(ErrorCode.FORBIDDEN, BrokerError::code);
+        assertThat(lookUpUnreported(consumer).offsets()).isEmpty();
+
+        consumer.coordinator.authorizer = (caller, action, resource, name) -> true;
+        consumer.leave();
+        world.run(1000);
+        assertThat(lookUpUnreported(consumer).errorsByTopic()).containsOnlyKeys(UNREPORTED.topic());
     }
 
     @Test
@@ -300,6 +381,24 @@ final class OffsetCopyTest {
         world.restore(host, kind, backupIndex);
         world.run(SETTLING_MILLIS);
         assertFinds(assigned, 10);
+    }
+
+    @Test
+    void consumerWithoutMembershipGetsAResetThatTheCopyHasMissed() {
+        cluster.start();
+        SimulatedConsumer assigned = newConsumer();
+        assigned.membership = NON_MEMBER;
+        commit(assigned, 10);
+        world.run(200);
+        OutageCluster.reset(world.leader("g3"), GROUP, 3);
+        SimulatedLeader host = stopHost();
+
+        assertThat(world.await(assigned.fetch(Optional.empty())).offsets().get(AFFECTED))
+                .returns(10L, CommittedOffset::offset);
+        assertLookupWaits(assigned);
+
+        restart(host);
+        assertFinds(assigned, 3);
     }
 
     @Test

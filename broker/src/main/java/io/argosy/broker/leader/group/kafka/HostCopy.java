@@ -18,10 +18,12 @@ import io.argosy.broker.state.offsetcopy.OffsetCopyChange.Defer;
 import io.argosy.broker.state.offsetcopy.OffsetCopyTable;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -53,6 +55,9 @@ final class HostCopy {
 
     /** The requests that may still mark a consumer group, store a commit, or read what they have marked. */
     private int requestCount;
+
+    /** Keeps the requests of {@link #serveByTopicName} in order. */
+    private CompletableFuture<?> lastKeySearch = CompletableFuture.completedFuture(null);
 
     HostCopy(UUID host, OffsetCopyContext context) {
         this.host = host;
@@ -179,9 +184,62 @@ final class HostCopy {
 
     /** Executes the lookup or commit of a member instead of the host. The future never fails. */
     CompletableFuture<Result> serve(Operation operation, Function<PartitionName, CopiedOffset.Key> keys) {
+        return countAsRequest(operation, execute(operation, keys));
+    }
+
+    /** Like {@link #serve}, for topics whose UUIDs only the copy knows. A partition without a copied offset waits for the host. */
+    CompletableFuture<Result> serveByTopicName(Operation operation) {
+        CompletableFuture<CompletableFuture<Result>> started = lastKeySearch
+                .handleAsync((done, failure) -> findKeys(operation), context.workers())
+                .thenApplyAsync(keys -> executeWhereFound(operation, keys), context.loop());
+        lastKeySearch = started;
+        return countAsRequest(operation, started.thenCompose(result -> result));
+    }
+
+    /** Omits a topic if the copy also has a deleted one of its name, or if the client means another one. Runs on a worker. */
+    private Map<PartitionName, CopiedOffset.Key> findKeys(Operation operation) {
+        Map<PartitionName, CopiedOffset.Key> keys = new HashMap<>();
+        Map<String, UUID> topicUuids = new HashMap<>(operation.topicUuids());
+        Set<String> ambiguous = new HashSet<>();
+        table.offsets(host, operation.group()).forEach((key, copied) -> {
+            keys.put(new PartitionName(copied.topic(), key.partition()), key);
+            UUID other = topicUuids.putIfAbsent(copied.topic(), key.topicUuid());
+            if (other != null && !other.equals(key.topicUuid())) {
+                ambiguous.add(copied.topic());
+            }
+        });
+        keys.keySet().removeIf(partition -> ambiguous.contains(partition.topic()));
+        return keys;
+    }
+
+    private CompletableFuture<Result> executeWhereFound(
+            Operation operation, Map<PartitionName, CopiedOffset.Key> keys) {
+        Map<PartitionName, CommittedOffset> found = new LinkedHashMap<>();
+        Map<PartitionName, BrokerError> errors = new HashMap<>();
+        BrokerError unavailable = link.unavailable();
+        operation.queues().forEach((partition, offset) -> {
+            if (keys.containsKey(partition)) {
+                found.put(partition, offset);
+            } else {
+                errors.put(partition, unavailable);
+            }
+        });
+        if (found.isEmpty()) {
+            return CompletableFuture.completedFuture(Result.of(Map.of(), errors));
+        }
+        return execute(operation.withQueues(found), partition -> Objects.requireNonNull(keys.get(partition)))
+                .thenApply(result -> {
+                    errors.putAll(result.errors());
+                    return Result.of(result.offsets(), errors);
+                });
+    }
+
+    private CompletableFuture<Result> execute(Operation operation, Function<PartitionName, CopiedOffset.Key> keys) {
+        return operation.kind() == Kind.COMMIT ? defer(operation, keys) : lookUp(operation, keys);
+    }
+
+    private CompletableFuture<Result> countAsRequest(Operation operation, CompletableFuture<Result> result) {
         requestCount++;
-        CompletableFuture<Result> result =
-                operation.kind() == Kind.COMMIT ? defer(operation, keys) : lookUp(operation, keys);
         return result.handleAsync(
                 (served, failure) -> {
                     requestCount--;

@@ -7,6 +7,7 @@ import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.TopicLocation;
 import io.argosy.broker.leader.cluster.TopicLocation.Part;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -46,6 +47,24 @@ final class OffsetCopies {
         Optional<Part> part = location.partOf(partition);
         Stream<HostCopy> candidates =
                 part.isPresent() ? part.get().peerUuid().map(this::of).stream() : byMap(view, location, partition);
+        return firstServing(candidates, view, group);
+    }
+
+    /**
+     * Like {@link #servingMembers}, for a topic that this broker group does not have. If no peer has reported it either, and only one is
+     * down, no other can be its host. This replica lacks that peer's report if it was not running when the outage began.
+     */
+    Optional<HostCopy> servingUnreportedTopic(ClusterView view, String group, String topic) {
+        List<Peer> down =
+                view.peers().stream().filter(peer -> !peer.responsive()).toList();
+        if (down.size() != 1
+                || view.peers().stream().anyMatch(peer -> peer.topics().containsKey(topic))) {
+            return Optional.empty();
+        }
+        return firstServing(Stream.of(of(down.get(0).listing().uuid())), view, group);
+    }
+
+    private static Optional<HostCopy> firstServing(Stream<HostCopy> candidates, ClusterView view, String group) {
         return candidates
                 .filter(copy -> copy.isServing(view) && copy.statusOf(group).servesMembers())
                 .findFirst();

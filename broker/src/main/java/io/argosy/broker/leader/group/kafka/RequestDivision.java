@@ -43,6 +43,8 @@ final class RequestDivision {
     private final Map<String, TopicLocation> locations = new HashMap<>();
     private final Map<UUID, Map<PartitionName, CommittedOffset>> remote = new TreeMap<>();
     private final Map<UUID, Map<PartitionName, CommittedOffset>> copied = new TreeMap<>();
+    private final Map<String, UUID> hostsOfUnreportedTopics = new HashMap<>();
+    private final Map<UUID, Map<PartitionName, CommittedOffset>> copiedByTopicName = new TreeMap<>();
     private final Map<PartitionName, BrokerError> errors = new HashMap<>();
     private final List<CompletableFuture<Result>> parts = new ArrayList<>();
 
@@ -72,6 +74,12 @@ final class RequestDivision {
             return TopicLocation.failed(topic, rejection.get());
         }
         TopicLocation location = groupOffsets.locator(view).locate(topic);
+        if (mayUseCopy
+                && location.error().isPresent()
+                && groupOffsets.access().topics().topic(topic).isEmpty()) {
+            copies.servingUnreportedTopic(view, request.group(), topic)
+                    .ifPresent(copy -> hostsOfUnreportedTopics.put(topic, copy.host));
+        }
         if (request.kind() == Kind.COMMIT || request.kind() == Kind.STAGE) {
             location = location.forWrites();
         }
@@ -91,6 +99,10 @@ final class RequestDivision {
 
     /** Adds the partition to its destination, or returns its error. */
     private Optional<BrokerError> place(TopicLocation location, PartitionName queue, CommittedOffset offset) {
+        UUID onlyPossibleHost = hostsOfUnreportedTopics.get(queue.topic());
+        if (onlyPossibleHost != null) {
+            return addTo(copiedByTopicName, onlyPossibleHost, queue, offset);
+        }
         Optional<HostCopy> copy =
                 mayUseCopy ? copies.servingMembers(view, request.group(), location, queue.index()) : Optional.empty();
         if (copy.isPresent()) {
@@ -136,6 +148,8 @@ final class RequestDivision {
                 HostLink.split(queues).forEach(part -> add(send(copies.of(host), request.withQueues(part)))));
         copied.forEach((host, queues) -> HostLink.split(queues)
                 .forEach(part -> add(copies.of(host).serve(request.withQueues(part), this::keyOf))));
+        copiedByTopicName.forEach((host, queues) -> HostLink.split(queues)
+                .forEach(part -> add(copies.of(host).serveByTopicName(request.withQueues(part)))));
         return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new)).thenApply(done -> combine());
     }
 
