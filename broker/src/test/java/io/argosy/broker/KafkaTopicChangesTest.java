@@ -265,8 +265,7 @@ final class KafkaTopicChangesTest {
             await().until(() -> queueCounts(name).size() == 3);
 
             producer.send(record(name, 0)).get();
-            running.seek(lostPartition, 0);
-            assertThat(poll(running, 1)).hasSize(1);
+            assertThat(poll(running, 1)).extracting(read -> read.offset()).containsExactly(0L);
             member.subscribe(List.of(name));
             assertThat(poll(member, 3)).extracting(read -> read.partition()).containsExactlyInAnyOrder(0, 1, 2);
             member.commitSync();

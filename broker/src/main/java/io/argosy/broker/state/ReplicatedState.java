@@ -117,6 +117,7 @@ public record ReplicatedState(
         });
         RestoreApplier restores = new RestoreApplier(store, topics, progress, backup, queues, transactions, features);
         transactions.branches().setLossMillis(restores::lossMillis);
+        directory.setReplacementListener(restores::onReplacement);
         pendingTable.setTicketNumbering(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);
         BrokerStateMachine machine = new BrokerStateMachine(

@@ -382,7 +382,7 @@ public final class BrokerGroupCluster {
                                 ? 0
                                 : 1))
                 .orElse(0L);
-        version = Math.max(version, state.restores().points().epoch());
+        version = Math.max(version, state.restores().points().epochOfLastRestore());
         // Running consumers and transactional producers keep their coordinator when the second broker group is added.
         long epoch = state.directory().isEmpty()
                         && (state.consumerGroups().hasGenerations()

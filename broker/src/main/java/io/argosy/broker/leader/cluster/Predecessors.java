@@ -1,10 +1,6 @@
 package io.argosy.broker.leader.cluster;
 
-import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.raft.RaftNode;
-import io.argosy.wire.route.HistoryTerms;
-import java.util.List;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +10,7 @@ public record Predecessors(BrokerGroupCluster cluster, BrokerGroupCluster.Depend
 
     /** Returns whether a replacement, a restore or a forced recovery may have lost changes that other parts still have. */
     boolean mayHaveLostChanges() {
-        return isRestored() || !listings().isEmpty();
+        return isRestored() || termAfterPredecessors() > 0;
     }
 
     /**
@@ -26,13 +22,7 @@ public record Predecessors(BrokerGroupCluster cluster, BrokerGroupCluster.Depend
         if (!leadership.isLeader() || isRestored()) {
             return;
         }
-        List<Listing> predecessors = listings();
-        // A listing's version covers its restores. Each predecessor may also have been a replacement itself.
-        long history = predecessors.stream()
-                .mapToLong(listing -> HistoryTerms.historyOf(listing.version()))
-                .max()
-                .orElse(0);
-        long term = (history + predecessors.size()) * HistoryTerms.JUMP;
+        long term = termAfterPredecessors();
         if (leadership.term() < term) {
             log.info("skipping the terms of the broker groups that this one replaces term={}", term);
             node.operations().skipToTerm(term);
@@ -43,14 +33,7 @@ public record Predecessors(BrokerGroupCluster cluster, BrokerGroupCluster.Depend
         return !broker.state().restores().points().isEmpty();
     }
 
-    private List<Listing> listings() {
-        List<Listing> removed = cluster.stored().listings().stream()
-                .filter(listing -> listing.removed() && !cluster.ownUuid().equals(Optional.of(listing.uuid())))
-                .toList();
-        if (removed.isEmpty()) {
-            return removed;
-        }
-        String own = broker.ownGroup().get().name();
-        return removed.stream().filter(listing -> listing.name().equals(own)).toList();
+    private long termAfterPredecessors() {
+        return cluster.ownUuid().map(cluster.stored()::termAfterPredecessorsOf).orElse(0L);
     }
 }

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Keeps remoting consumers from using an offset that a restore or a forced recovery has undone. Their requests do not tell
- * when they learned an offset. For a day after a restore, a consumer must therefore begin at an offset that is known to be
+ * Keeps remoting consumers from using an offset that a restore, a forced recovery or a replacement has undone. Their requests
+ * do not tell when they learned an offset. For a day afterwards, a consumer must therefore begin at an offset that is known to be
  * valid: one that it has looked up, or one that exceeds neither the restored end of the queue nor its consumer group's
  * committed offset. See docs/adr/0080. Thread-safe.
  *
@@ -95,7 +95,8 @@ final class RestoredOffsetGuard {
     }
 
     static String errorText(long offset) {
-        return "the broker group was restored or recovered, and offset " + offset + " may be from before that";
+        return "the broker group was restored, recovered or replaced, and offset " + offset
+                + " may be from before that";
     }
 
     private OptionalLong recentRestoreIndex() {

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.directory;
 
+import io.argosy.wire.route.HistoryTerms;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,20 @@ public record BrokerGroupDirectory(List<Listing> listings) {
                 .filter(listing -> listing.uuid.equals(uuid))
                 .map(Listing::epoch)
                 .orElse(NO_EPOCH);
+    }
+
+    /** Returns a Raft term above those of the removed broker groups that had this one's name; 0 if there are none. */
+    public long termAfterPredecessorsOf(UUID uuid) {
+        String name = find(uuid).map(Listing::name).orElse("");
+        List<Listing> predecessors = listings.stream()
+                .filter(listing -> listing.removed && listing.name.equals(name) && !listing.uuid.equals(uuid))
+                .toList();
+        // A listing's version covers its restores. Each predecessor may also have been a replacement itself.
+        long history = predecessors.stream()
+                .mapToLong(listing -> HistoryTerms.historyOf(listing.version))
+                .max()
+                .orElse(0);
+        return (history + predecessors.size()) * HistoryTerms.JUMP;
     }
 
     public long highestEpoch() {

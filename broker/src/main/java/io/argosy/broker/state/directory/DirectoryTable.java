@@ -27,6 +27,13 @@ public final class DirectoryTable implements CommandApplier {
         void onOtherCoordinator(long logIndex, long entryTimeMillis);
     }
 
+    /** Runs on the applier thread. */
+    public interface ReplacementListener {
+        /** The directory shows for the first time that this broker group replaces another, whose terms are below the given one. */
+        void onReplacement(long logIndex, long entryTimeMillis, long term);
+    }
+
+    private ReplacementListener replacementListener = (logIndex, entryTimeMillis, term) -> {};
     private CoordinatorListener listener = (logIndex, entryTimeMillis) -> {};
     private LongConsumer claimListener = logIndex -> {};
     private volatile Optional<MergeDirectory> stored = Optional.empty();
@@ -44,6 +51,11 @@ public final class DirectoryTable implements CommandApplier {
     /** The listener gets the index of each entry that changes the latest claim. Call this before the first entry is applied. */
     public void setClaimListener(LongConsumer listener) {
         claimListener = listener;
+    }
+
+    /** Call it before the first entry is applied. */
+    public void setReplacementListener(ReplacementListener listener) {
+        replacementListener = listener;
     }
 
     /** Returns whether the broker group has never known another. */
@@ -129,6 +141,10 @@ public final class DirectoryTable implements CommandApplier {
         changed = true;
         if (!merged.hasSameClaimAs(before)) {
             claimListener.accept(entry.index());
+        }
+        long term = merged.termAfterPredecessorsOf(command.owner());
+        if (term > 0 && before.termAfterPredecessorsOf(command.owner()) == 0) {
+            replacementListener.onReplacement(entry.index(), entryTimeMillis, term);
         }
         // The command can also have the owner's next claim. After a hand-over, the owner has its predecessor's name.
         var others = new BrokerGroupDirectory(merged.listings().stream()

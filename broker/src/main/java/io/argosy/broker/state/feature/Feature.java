@@ -259,7 +259,9 @@ public enum Feature {
     /** The coordinator copies the offsets of the other broker groups. An older host would not know the request for them. */
     OFFSET_COPY(23, "Kafka consumers continue on healthy partitions while another broker group is down"),
     /** A file marks the segments that were passed to {@code sendfile}. An older replica would reuse them. */
-    ZERO_COPY_FETCHES(23, "large Kafka batches are sent from their files");
+    ZERO_COPY_FETCHES(23, "large Kafka batches are sent from their files"),
+    /** A replacement stores a restore point. An older replica would not store it, and would misread it in a snapshot. */
+    REPLACEMENT_POINTS(23, "running consumers read a replacement of a lost broker group from its start");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -94,6 +94,14 @@ public final class RestoreApplier implements CommandApplier {
         return millis < expiryResumesMillis;
     }
 
+    /** Adds the point at which a replacement began to use the offsets of its predecessor. A restored one has a point already. */
+    public void onReplacement(long logIndex, long entryTimeMillis, long term) {
+        if (features.isOn(Feature.REPLACEMENT_POINTS) && points.isEmpty()) {
+            points.add(new RestorePoints.Point(logIndex, entryTimeMillis, Math.toIntExact(term), true));
+            changed = true;
+        }
+    }
+
     @Override
     public Set<Command.Kind> kinds() {
         return Set.of(Command.Kind.RESTORED);
@@ -113,7 +121,7 @@ public final class RestoreApplier implements CommandApplier {
             expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
         }
         if (points.isEnabled()) {
-            points.add(new RestorePoints.Point(entry.index(), entryTimeMillis, Math.toIntExact(entry.term())));
+            points.add(new RestorePoints.Point(entry.index(), entryTimeMillis, Math.toIntExact(entry.term()), false));
             groupTable.removeKafkaMembers();
             if (!command.lossless()) {
                 transactions.abortAndForgetAll(entry.index(), entryTimeMillis);

@@ -14,12 +14,12 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * The log positions at which a restore or a forced recovery began to use offsets again. Each begins a <i>history epoch</i>,
+ * The log positions at which a restore, a forced recovery or the replacement of a lost broker group began to use offsets again. Each begins a <i>history epoch</i>,
  * which Kafka clients see as the leader epoch of records and offsets (docs/adr/0080). The applier thread writes; any thread may
  * read.
  *
  * <p>The points are stored in {@link Family#META} under {@code restore-points}, from feature level 21 on. Each has its log index
- * (8 bytes), its time (8 bytes) and its epoch (4 bytes).
+ * (8 bytes), its time (8 bytes) and its epoch (4 bytes). A replacement's epoch is negated, from level 23 on.
  */
 public final class RestorePoints {
 
@@ -28,8 +28,8 @@ public final class RestorePoints {
 
     private static final int POINT_BYTES = 20;
 
-    /** @param epoch the Raft term of the RESTORED entry */
-    record Point(long logIndex, long timeMillis, int epoch) {}
+    /** @param epoch the Raft term of the RESTORED entry, or the term to which a replacement skips */
+    record Point(long logIndex, long timeMillis, int epoch, boolean replacement) {}
 
     private final QueueIndex queues;
     private final FeatureLevel features;
@@ -45,8 +45,9 @@ public final class RestorePoints {
         return features.isOn(Feature.RESTORE_POINTS);
     }
 
+    /** Returns whether there was no restore or forced recovery. A replacement does not count. */
     public boolean isEmpty() {
-        return points.isEmpty();
+        return points.stream().allMatch(Point::replacement);
     }
 
     /** Returns the current epoch; {@link CommittedOffset#NO_EPOCH} while the feature level is too low. */
@@ -58,7 +59,12 @@ public final class RestorePoints {
         return all.get(all.size() - 1).epoch;
     }
 
-    /** Returns the log index of the first restore after the given time; empty if there is none. */
+    /** Like {@link #epoch}, but ignores a replacement, which other broker groups recognize by its UUID. */
+    public int epochOfLastRestore() {
+        return isEmpty() ? Math.min(epoch(), FIRST_EPOCH) : epoch();
+    }
+
+    /** Returns the log index of the first point after the given time; empty if there is none. */
     public OptionalLong firstIndexAfter(long timeMillis) {
         for (Point point : points) {
             if (point.timeMillis > timeMillis) {
@@ -102,7 +108,10 @@ public final class RestorePoints {
         ByteBuffer row = ByteBuffer.wrap(store.get(KeyRange.RESTORE_POINTS).orElseGet(() -> new byte[0]));
         List<Point> loaded = new ArrayList<>();
         while (row.hasRemaining()) {
-            loaded.add(new Point(row.getLong(), row.getLong(), row.getInt()));
+            long logIndex = row.getLong();
+            long timeMillis = row.getLong();
+            int epoch = row.getInt();
+            loaded.add(new Point(logIndex, timeMillis, Math.abs(epoch), epoch < 0));
         }
         points = List.copyOf(loaded);
     }
@@ -110,8 +119,9 @@ public final class RestorePoints {
     void writeTo(StateStore.Batch batch) {
         if (!points.isEmpty()) {
             ByteBuffer row = ByteBuffer.allocate(POINT_BYTES * points.size());
-            points.forEach(point ->
-                    row.putLong(point.logIndex).putLong(point.timeMillis).putInt(point.epoch));
+            points.forEach(point -> row.putLong(point.logIndex)
+                    .putLong(point.timeMillis)
+                    .putInt(point.replacement ? -point.epoch : point.epoch));
             batch.put(KeyRange.RESTORE_POINTS, row.array());
         }
     }

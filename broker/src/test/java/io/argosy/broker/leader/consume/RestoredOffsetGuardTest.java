@@ -15,24 +15,28 @@ import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.restore.RestorePoints;
 import io.argosy.wire.route.HistoryTerms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A restore keeps three messages, and ten new ones follow. Remoting consumers still hold offsets from before. */
+/** A restore keeps three messages, or a replacement none, and ten new ones follow. Consumers still hold offsets from before. */
 final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     private static final QueueName QUEUE = new QueueName("orders", 1);
     private static final GroupQueue GROUP_QUEUE = new GroupQueue("g", QUEUE, true);
 
-    @BeforeEach
-    void restoreAndSend() {
+    private void restoreAndSend() {
         publish(3);
         restore();
         publish(10);
@@ -47,6 +51,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     @Test
     void eachConsumerIsSentBackUntilItGoesBack() {
+        restoreAndSend();
         assertThat(List.of(pull("a", 8), pull("a", 8), pull("b", 99))).containsOnly("back to 3");
         assertThat(pull("a", 3)).isEqualTo("read 3");
 
@@ -58,6 +63,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     @Test
     void lookupOfTheCommittedOffsetDoesNotValidateAnUndoneOne() {
+        restoreAndSend();
         assertThat(pull("a", 8)).isEqualTo("back to 3");
         commit("a", 3);
 
@@ -69,6 +75,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     @Test
     void undoneOffsetIsNotCommittedEvenAfterThePullsHavePassedIt() {
+        restoreAndSend();
         assertThatThrownBy(() -> commit("a", 8)).hasMessageContaining("was restored");
         assertThat(pull("a", 8)).isEqualTo("back to 3");
         commit("a", 3);
@@ -82,6 +89,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     @Test
     void consumerThatLooksUpItsOffsetIsNotSentBack() {
+        restoreAndSend();
         var query = new OffsetQuery(QUEUE, Position.END, OptionalLong.empty());
         long end = this.<Long>call(done -> consumeService.offsets().findOffset(client("a@", ""), query, done));
         publish(1);
@@ -97,6 +105,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     @Test
     void secondRestoreChecksAllConsumersAgainForADay() {
+        restoreAndSend();
         assertThat(pull("a", 3)).isEqualTo("read 3");
         loop.setClockForward(RestoredOffsetGuard.PERIOD);
         assertThat(pull("b", 8)).isEqualTo("read 8");
@@ -105,6 +114,50 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
         publish(5);
 
         assertThat(pull("a", 15)).isEqualTo("back to 13");
+    }
+
+    @Test
+    void replacementSendsConsumersToItsFirstMessageForADay() {
+        storeRemoved("g3");
+        publish(10);
+        failOver();
+
+        assertThat(List.of(pull("a", 8), pull("b", 10), pull("c", 99))).containsOnly("back to 0");
+        assertThatThrownBy(() -> commit("a", 8)).hasMessageContaining("replaced");
+        assertThat(List.of(pull("a", 0), pull("a", 9))).containsExactly("read 0", "read 9");
+
+        loop.setClockForward(RestoredOffsetGuard.PERIOD);
+        storeRemoved("g3");
+        assertThat(pull("d", 8)).isEqualTo("read 8");
+    }
+
+    @Test
+    void replacementEndsTheEpochOfItsPredecessorButIsNoRestore() {
+        storeRemoved("g3");
+        publish(10);
+        failOver();
+
+        RestorePoints points = leader.state.restores().points();
+        assertThat(points.inCurrentEpoch(new CommittedOffset(8, "", 1), 1, QUEUE.queueId()))
+                .isEqualTo(new CommittedOffset(0, "", Math.toIntExact(HistoryTerms.JUMP)));
+        assertThat(points.isEmpty()).isTrue();
+        assertThat(points.epochOfLastRestore()).isEqualTo(1);
+    }
+
+    @Test
+    void removalOfAnotherBrokerGroupSendsNobodyBack() {
+        storeRemoved("g2");
+        publish(10);
+
+        assertThat(pull("a", 8)).isEqualTo("read 8");
+        assertThat(leader.state.restores().points().epoch()).isEqualTo(1);
+    }
+
+    /** Stores a directory in which this broker group is "g3", and another one is removed. */
+    private void storeRemoved(String name) {
+        var own = new Listing(new UUID(0, 1), "g3", 1, false, BrokerGroupDirectory.NO_EPOCH, List.of());
+        var removed = new Listing(new UUID(0, 2), name, 1, true, BrokerGroupDirectory.NO_EPOCH, List.of());
+        leader.commit(new MergeDirectory(loop.millis(), own.uuid(), new BrokerGroupDirectory(List.of(own, removed))));
     }
 
     private String pull(String name, long offset) {
