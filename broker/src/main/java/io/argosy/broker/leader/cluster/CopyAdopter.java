@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
 import io.argosy.wire.name.ResourceNames;
@@ -28,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * owner's map as adopting, and the {@link PartReconciler} does the rest.
  *
  * <ul>
- *   <li>An unpinned copy in the place of a part becomes that part, as after a restore to a time before the pin.
+ *   <li>An unpinned copy in the place of a part becomes that part, as after a restore to a time before the pin. It
+ *       gets the queues that it lacks.
  *   <li>Any other copy of a dead-letter, retry or trace topic is appended.
  *   <li>A missing part of such a topic is created empty, so that no partition is renumbered. The owner gets its own back
  *       through the {@link OwnerSuccession}.
@@ -164,12 +166,12 @@ final class CopyAdopter {
         boolean isSettled = map.pending() == Operation.NONE
                 && map.visibleCount() == map.size()
                 && map.groups().stream().skip(1).allMatch(copies::containsKey);
-        return isSettled ? nextStepOfOwner(map, copies, isInternal) : none;
+        return isSettled ? nextStepOfOwner(topic, map, copies) : none;
     }
 
     /** @param copies has an entry for each other broker group */
-    private static Step nextStepOfOwner(
-            PartitionMap map, Map<String, Optional<HostedTopic>> copies, boolean isInternal) {
+    private static Step nextStepOfOwner(TopicView topic, PartitionMap map, Map<String, Optional<HostedTopic>> copies) {
+        boolean isInternal = ResourceNames.isInternalTopic(topic.name());
         PartitionMap wanted = map;
         boolean adopts = false;
         boolean lacksPart = false;
@@ -184,8 +186,9 @@ final class CopyAdopter {
                     // The reconciler adopts a longer map, and an operator must resolve a second pin.
                     return new Step(Action.NONE, map, false);
                 }
-            } else if (partitions == copy.queueCount()) {
-                adopts |= !copy.excludesAutomaticMap();
+            } else if (PartTable.canBecomePart(copy.queueCount(), partitions)) {
+                // A copy gets the compaction of the other parts with their settings. The admission checks its type.
+                adopts |= topic.isCompacted() || !copy.excludesAutomaticMap();
             } else if (isInternal) {
                 wanted = withQueues(wanted, group, copy.queueCount());
                 adopts = true;

@@ -10,7 +10,6 @@ import io.argosy.broker.leader.cluster.PartError.Kind;
 import io.argosy.broker.leader.cluster.PartHost.Response;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
@@ -125,7 +124,7 @@ record OwnerSuccession(TopicTable topics, PartSurveys surveys, Predecessors pred
         rejectIf(
                 copy.pinned()
                         || copy.type() != TopicType.NORMAL
-                        || !PartTable.canBecomePart(copy.name(), copy.queueCount(), queueCount),
+                        || !round.canBecomePart(round.own(), copy.queueCount(), map),
                 "this broker group has another topic of this name, which is not an unpinned normal topic with "
                         + queueCount + " queues");
         return copy.topicId();

@@ -13,6 +13,7 @@ import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
@@ -22,16 +23,32 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** Inspects and changes this broker group's parts for their owners. Thread-safe. */
 public final class PartHost {
-    /** Selects the effect of a request. Only APPLY changes anything. */
+    /** Selects the effect of a request. Only APPLY changes a part. */
     public enum Mode {
         INSPECT,
-        /** Also checks the limits of this broker group, and the quotas of the user. */
+        /** Also checks the limits of this broker group, and reserves the user's quotas. */
         ADMIT,
+        /** Cancels the reservation of a successful ADMIT. Needs feature level 23. */
+        RELEASE,
         APPLY
+    }
+
+    /** The quotas of the users in this broker group. */
+    @FunctionalInterface
+    public interface Quotas {
+        /** Reserves quota for a new or larger part, or returns why it does not fit. */
+        Optional<String> reserve(Request request);
+
+        /** Cancels a successful {@link #reserve}. */
+        default void release(Request request) {}
+
+        /** Returns whether {@link #reserve} reserves anything for this user. */
+        default boolean limits(String user) {
+            return false;
+        }
     }
 
     public record Request(UUID target, Mode mode, ChangePart command, String user) {}
@@ -54,16 +71,20 @@ public final class PartHost {
 
     private final BrokerGroupCluster.Dependencies broker;
     private final TopicTable topics;
-    private volatile Function<Request, Optional<String>> quotas = request -> Optional.empty();
+    private volatile Quotas quotas = request -> Optional.empty();
 
     PartHost(BrokerGroupCluster.Dependencies broker) {
         this.broker = broker;
         this.topics = broker.state().topics();
     }
 
-    /** Sets the function that returns why a new or larger part exceeds a quota. */
-    public void setQuotas(Function<Request, Optional<String>> check) {
-        quotas = check;
+    public void setQuotas(Quotas ofUsers) {
+        quotas = ofUsers;
+    }
+
+    /** All broker groups have the same users and quotas. */
+    boolean hasQuota(String user) {
+        return quotas.limits(user);
     }
 
     /** The future fails unless this replica leads the addressed broker group, or if APPLY had no effect. */
@@ -82,6 +103,10 @@ public final class PartHost {
                 return describe(request);
             });
         }
+        if (request.mode == Mode.RELEASE
+                && addedQueues(request.command, topics.parts().find(request.command)) > 0) {
+            quotas.release(request);
+        }
         return completedFuture(describe(request));
     }
 
@@ -99,9 +124,17 @@ public final class PartHost {
                 request.mode == Mode.INSPECT ? part.map(TopicView::clusterWideSettings) : Optional.empty());
     }
 
+    private static int addedQueues(ChangePart command, Optional<TopicView> part) {
+        return command.queueCount() - part.map(TopicView::queueCount).orElse(0);
+    }
+
     private Optional<String> admit(Request request, Optional<TopicView> part) {
         ChangePart command = request.command;
-        int added = command.queueCount() - part.map(TopicView::queueCount).orElse(0);
+        Optional<String> typeConflict = part.flatMap(found -> PartTable.typeConflict(found.type(), command.map()));
+        if (typeConflict.isPresent()) {
+            return typeConflict;
+        }
+        int added = addedQueues(command, part);
         if (!topics.hasRoomForQueues(added)) {
             return Optional.of(TopicLimits.TOO_MANY_QUEUES);
         }
@@ -111,7 +144,7 @@ public final class PartHost {
             return Optional.of(
                     "the topic has too many consumer groups for " + added + " new partitions; add fewer at a time");
         }
-        return added > 0 ? quotas.apply(request) : Optional.empty();
+        return added > 0 ? quotas.reserve(request) : Optional.empty();
     }
 
     /** Commits the command with this leader's time. The future fails with a {@link PartError}. */

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.cluster;
 import static io.argosy.broker.leader.cluster.PartError.rejectIf;
 import static io.argosy.broker.leader.cluster.PartError.retryIf;
 import static io.argosy.broker.state.command.ChangePart.Action.STORE;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
@@ -14,6 +15,7 @@ import io.argosy.broker.state.command.ChangePart.Action;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.PartTable;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicView;
@@ -34,6 +36,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The owner's access to the parts of one topic, as of one survey. Methods throw a {@link PartError}, or fail with one.
@@ -49,6 +53,8 @@ record PartRound(
         String own,
         String name,
         TopicSettings settings) {
+    private static final Logger log = LoggerFactory.getLogger(PartRound.class);
+
     PartRound withSettings(TopicSettings ofNewPart) {
         return new PartRound(broker, host, fences, view, own, name, ofNewPart);
     }
@@ -113,10 +119,22 @@ record PartRound(
 
     private int adoptedId(PartitionMap map, String group) {
         HostedTopic copy = map.pending() == Operation.ADOPT ? copies().get(group) : null;
-        int queueCount = map.partitionsOf(group).size();
-        return copy != null && !copy.pinned() && PartTable.canBecomePart(name, copy.queueCount(), queueCount)
-                ? copy.topicId()
-                : 0;
+        return copy != null && !copy.pinned() && canBecomePart(group, copy.queueCount(), map) ? copy.topicId() : 0;
+    }
+
+    /** Returns whether the broker group can turn an unpinned copy into its part. An older one adds no queues. */
+    boolean canBecomePart(String group, int queueCount, PartitionMap map) {
+        int partitionCount = map.partitionsOf(group).size();
+        return isOn(Feature.FIRST_USE_MAPS, group)
+                ? PartTable.canBecomePart(queueCount, partitionCount)
+                : queueCount == partitionCount;
+    }
+
+    private boolean isOn(Feature feature, String group) {
+        if (group.equals(own)) {
+            return broker.state().features().isOn(feature);
+        }
+        return peer(group).flatMap(Peer::report).stream().anyMatch(report -> report.featureLevel() >= feature.level());
     }
 
     /** Returns the other broker groups whose part does not have this map. */
@@ -178,9 +196,42 @@ record PartRound(
     CompletableFuture<NavigableMap<String, Response>> admit(
             String user, PartitionMap map, int ownTopicId, List<Subscriber> readers) {
         rejectIf(map.encode().length > PartitionMap.ENCODED_BYTES_MAX, "the topic has too many partitions");
-        return send(map.groups(), Mode.ADMIT, user, group -> {
+        Function<String, ChangePart> commands = group -> {
             int topicId = group.equals(own) ? ownTopicId : adoptedId(map, group);
             return new ChangePart(STORE, group, 0, topicId, part(map, readers));
+        };
+        return host.hasQuota(user)
+                ? admitInOrder(map.groups(), user, commands)
+                : send(map.groups(), Mode.ADMIT, user, commands);
+    }
+
+    /**
+     * Asks one broker group after the other, in the same order on all owners. Otherwise, each broker group could reserve the rest
+     * of a quota for other topics, and none of them would be admitted by all.
+     */
+    private CompletableFuture<NavigableMap<String, Response>> admitInOrder(
+            List<String> groups, String user, Function<String, ChangePart> commands) {
+        requireAvailable(groups);
+        NavigableMap<String, Response> admitted = new ConcurrentSkipListMap<>();
+        CompletableFuture<Void> steps = completedFuture(null);
+        for (String group : groups.stream().sorted().toList()) {
+            steps = steps.thenCompose(done -> send(List.of(group), Mode.ADMIT, user, commands))
+                    .thenAccept(admitted::putAll);
+        }
+        return steps.thenApply(done -> admitted)
+                .exceptionallyCompose(failure -> release(admitted.keySet(), user, commands)
+                        .thenCompose(done -> CompletableFuture.failedFuture(failure)));
+    }
+
+    /** The future never fails. A reservation that is not released expires. */
+    private CompletableFuture<?> release(
+            Collection<String> groups, String user, Function<String, ChangePart> commands) {
+        List<String> upgraded = groups.stream()
+                .filter(group -> isOn(Feature.FIRST_USE_MAPS, group))
+                .toList();
+        return send(upgraded, Mode.RELEASE, user, commands).exceptionally(failure -> {
+            log.info("a quota stays reserved for a few seconds topic={} cause={}", name, failure.toString());
+            return null;
         });
     }
 

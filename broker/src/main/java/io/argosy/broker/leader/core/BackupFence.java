@@ -133,6 +133,16 @@ public final class BackupFence {
             }
 
             @Override
+            public void cancelTopicReservation(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+                authorizer.cancelTopicReservation(identity, topic, queueCount);
+            }
+
+            @Override
+            public boolean hasCreationQuota(Supplier<AuthenticationResult> identity) {
+                return authorizer.hasCreationQuota(identity);
+            }
+
+            @Override
             public LogWriteMeter logWrites() {
                 return authorizer.logWrites();
             }

@@ -54,6 +54,14 @@ public interface ResourceAuthorizer {
         return Optional.empty();
     }
 
+    /** Cancels one successful call of both {@link #reserveQuota} and {@link #reserveQueues}. */
+    default void cancelTopicReservation(Supplier<AuthenticationResult> identity, String topic, int queueCount) {}
+
+    /** Returns whether the number of the user's topics, queues or consumer groups is limited. */
+    default boolean hasCreationQuota(Supplier<AuthenticationResult> identity) {
+        return false;
+    }
+
     default LogWriteMeter logWrites() {
         return LogWriteMeter.NONE;
     }

@@ -149,6 +149,14 @@ public record TopicAccessChecker(
         return authorizer.reserveQueues(identity, topic, queueCount);
     }
 
+    public void cancelTopicReservation(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+        authorizer.cancelTopicReservation(identity, topic, queueCount);
+    }
+
+    public boolean hasCreationQuota(Supplier<AuthenticationResult> identity) {
+        return authorizer.hasCreationQuota(identity);
+    }
+
     public LogWriteMeter logWrites() {
         return authorizer.logWrites();
     }

@@ -9,16 +9,29 @@ import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AuthenticationResult;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Returns why a new or larger part exceeds its user's quotas or the limits for reserves in this broker group. */
-public record PartQuotas(TopicAccessChecker access, TopicTable topics, SpaceMonitor space)
-        implements Function<PartHost.Request, Optional<String>> {
+public record PartQuotas(TopicAccessChecker access, TopicTable topics, SpaceMonitor space) implements PartHost.Quotas {
     @Override
-    public Optional<String> apply(PartHost.Request request) {
+    public boolean limits(String user) {
+        return access.hasCreationQuota(identityOf(user));
+    }
+
+    @Override
+    public void release(PartHost.Request request) {
+        var command = request.command();
+        access.cancelTopicReservation(identityOf(request.user()), command.part().name(), command.queueCount());
+    }
+
+    private static Supplier<AuthenticationResult> identityOf(String user) {
+        return () -> new AuthenticationResult(user, "");
+    }
+
+    @Override
+    public Optional<String> reserve(PartHost.Request request) {
         var part = request.command().part();
-        Supplier<AuthenticationResult> user = () -> new AuthenticationResult(request.user(), "");
+        Supplier<AuthenticationResult> user = identityOf(request.user());
         var reserve = new TopicReserve(
                 part.settings().reserveBytesOr(0),
                 space.lastLimits().poolBytes(),

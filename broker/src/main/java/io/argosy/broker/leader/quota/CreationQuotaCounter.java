@@ -16,8 +16,13 @@ import java.util.stream.Collectors;
  */
 final class CreationQuotaCounter {
 
-    /** @param alreadyCountedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount} */
-    private record Reservation(long alreadyCountedAmount, long requestedAmount, long reservedAtNanos) {}
+    /**
+     * The quota that requests hold for one name.
+     *
+     * @param alreadyCountedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount}
+     */
+    private record Reservation(
+            long alreadyCountedAmount, long requestedAmount, long reservedAtNanos, long requestCount) {}
 
     /** The minimum interval between recounts. Scanning all topics and groups on each rejection costs too much. */
     static final long RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -54,7 +59,7 @@ final class CreationQuotaCounter {
         if (needsRecount || lastRecountNanos.isEmpty() || nowNanos - lastRecountNanos.getAsLong() >= RECOUNT_NANOS) {
             recount(listing, nowNanos);
         }
-        Reservation before = reservations.getOrDefault(name, new Reservation(current, current, nowNanos));
+        Reservation before = reservations.getOrDefault(name, new Reservation(current, current, nowNanos, 0));
         long used = existingCount
                 + reservations.values().stream()
                         .mapToLong(reservation -> reservation.requestedAmount - reservation.alreadyCountedAmount)
@@ -64,8 +69,25 @@ final class CreationQuotaCounter {
         }
         reservations.put(
                 name,
-                new Reservation(before.alreadyCountedAmount, Math.max(requested, before.requestedAmount), nowNanos));
+                new Reservation(
+                        before.alreadyCountedAmount,
+                        Math.max(requested, before.requestedAmount),
+                        nowNanos,
+                        before.requestCount + 1));
         return true;
+    }
+
+    /** Cancels one successful reservation. The name stays reserved for any other request. */
+    synchronized void cancel(String name) {
+        reservations.computeIfPresent(
+                name,
+                (same, old) -> old.requestCount == 1
+                        ? null
+                        : new Reservation(
+                                old.alreadyCountedAmount,
+                                old.requestedAmount,
+                                old.reservedAtNanos,
+                                old.requestCount - 1));
     }
 
     /** Stops counting a deleted resource. Does not block. */
@@ -85,8 +107,8 @@ final class CreationQuotaCounter {
         needsRecount = false;
         Map<String, Long> amounts = listing.get();
         existingCount = amounts.values().stream().mapToLong(Long::longValue).sum();
-        reservations.replaceAll((each, old) ->
-                new Reservation(amounts.getOrDefault(each, 0L), old.requestedAmount, old.reservedAtNanos));
+        reservations.replaceAll((each, old) -> new Reservation(
+                amounts.getOrDefault(each, 0L), old.requestedAmount, old.reservedAtNanos, old.requestCount));
         reservations
                 .values()
                 .removeIf(reservation -> reservation.alreadyCountedAmount >= reservation.requestedAmount

@@ -103,6 +103,22 @@ public record CreationQuotas(
                 new BrokerError(ErrorCode.FORBIDDEN, queueQuotaExceededText(user, limit, topic, queueCount)));
     }
 
+    @Override
+    public void cancelTopicReservation(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+        if (isNewTopic(topic)) {
+            quotas.quotaOf(identity)
+                    .ifPresent(own -> own.creationCounter(Quota.TOPICS).cancel(topic));
+        }
+        if (queueCount > topics.topic(topic).map(TopicView::queueCount).orElse(0)) {
+            quotas.queueCounterOf(identity.get().user()).cancel(topic);
+        }
+    }
+
+    @Override
+    public boolean hasCreationQuota(Supplier<AuthenticationResult> identity) {
+        return Stream.of(Quota.TOPICS, Quota.QUEUES, Quota.GROUPS).anyMatch(quota -> limit(identity, quota) > 0);
+    }
+
     static String queueQuotaExceededText(String user, long limit, String topic, int queueCount) {
         return "topic " + topic + " cannot have " + queueCount + " queues: user '" + user + "' would exceed its quota "
                 + Quota.QUEUES.formatLimit(limit)

@@ -9,6 +9,7 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ChangeMembershipRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteOffsetsRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
@@ -81,7 +82,7 @@ final class AdminRpcTable {
                 AuditRule.ofTopic("create topic"),
                 withRules(
                         ClusterTopicRules::create,
-                        withQuotaCheck(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic)));
+                        withQuotaCheck(Resource.TOPIC, AdminRpcTable::nameIfCreatedOnlyHere, topics::createTopic)));
         var maps = new PartitionMapHandler(dependencies, clock);
         var alterTopic = withRules(ClusterTopicRules::alter, topics::alterTopic);
         addUnauditedRpc(
@@ -444,6 +445,11 @@ final class AdminRpcTable {
     <Q> RpcPolicy<Q> policyOf(MethodDescriptor<Q, ?> method) {
         return (RpcPolicy<Q>) Optional.ofNullable(policiesByMethod.get(method.getFullMethodName()))
                 .orElseThrow();
+    }
+
+    /** The owner of a topic on several broker groups reserves the quota in all of them, in a fixed order. */
+    private static List<String> nameIfCreatedOnlyHere(CreateTopicRequest request) {
+        return request.getPartitionGroupsCount() > 1 ? List.of() : List.of(request.getName());
     }
 
     /**

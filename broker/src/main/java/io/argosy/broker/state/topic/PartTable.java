@@ -147,7 +147,7 @@ public final class PartTable {
         String name = command.part().name();
         boolean hasFirstUseMaps = featureEnabled.test(Feature.FIRST_USE_MAPS);
         boolean queuesFit = hasFirstUseMaps
-                ? canBecomePart(name, part.queueCount(), command.queueCount())
+                ? canBecomePart(part.queueCount(), command.queueCount())
                 : part.queueCount() == command.queueCount();
         boolean fits = part.partitionMap()
                 .map(old -> map.includes(old)
@@ -203,9 +203,9 @@ public final class PartTable {
         return new TopicCommandOutcome.Deleted(part);
     }
 
-    /** Returns whether an unpinned copy can get these partitions. Brokers re-create an internal topic with one queue, so it grows. */
-    public static boolean canBecomePart(String topic, int queueCount, int partitionCount) {
-        return queueCount == partitionCount || (queueCount < partitionCount && ResourceNames.isInternalTopic(topic));
+    /** Returns whether an unpinned copy can get these partitions. A restored or re-created copy can have fewer queues, and then grows. */
+    public static boolean canBecomePart(int queueCount, int partitionCount) {
+        return queueCount <= partitionCount;
     }
 
     /** Returns why a change of the settings contradicts the topic's map. */

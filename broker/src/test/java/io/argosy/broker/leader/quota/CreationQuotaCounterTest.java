@@ -35,6 +35,18 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
+    void nameStaysReservedUntilAllOfItsRequestsAreCanceled() {
+        assertThat(reserve("a", 0)).isTrue();
+        assertThat(reserve("a", 0)).isTrue();
+        assertThat(reserve("b", 0)).isTrue();
+
+        counter.cancel("a");
+        assertThat(reserve("c", CreationQuotaCounter.RECOUNT_NANOS)).isFalse();
+        counter.cancel("a");
+        assertThat(reserve("c", CreationQuotaCounter.RECOUNT_NANOS)).isTrue();
+    }
+
+    @Test
     void createdResourceCountsOnceAndItsDeletionFreesQuota() {
         assertThat(reserve("a", 0)).isTrue();
         existingNames.add("a");

@@ -205,8 +205,7 @@ final class FirstUseTest {
     @Test
     void compactedTopicKeepsItsRocketMqProducers() {
         create("t", "b", "c");
-        var compaction = CompactionPolicy.of(CleanupPolicy.COMPACT, 0, 0, 1, 0.5);
-        world.leader("c").propose(new ConfigureTopic(1, "t", TopicSettings.NONE.withCompaction(compaction)));
+        compact("c", "t");
         assertIsRejectedAndUnchanged();
     }
 
@@ -395,7 +394,7 @@ final class FirstUseTest {
         int beforeUse = world.leader("b").lastIndex();
         assertThat(use("b", topic)).isEmpty();
         UUID uuid = describe("a", topic).uuid().orElseThrow();
-        world.restore(world.leader("b"), Restore.TAKE_OVER, beforeUse);
+        loseAndRestore("b", beforeUse);
         world.run(REPAIR_MILLIS);
 
         assertThat(hostsOf(describe("a", topic))).isEqualTo("bbc");
@@ -408,10 +407,84 @@ final class FirstUseTest {
         create(topic, "a", "bb", "c");
         int beforeUse = world.leader("b").lastIndex();
         assertThat(use("a", topic)).isEmpty();
-        world.restore(world.leader("b"), Restore.TAKE_OVER, beforeUse);
+        loseAndRestore("b", beforeUse);
         world.run(REPAIR_MILLIS);
 
         assertThat(hostsOf(describe("a", topic))).isEqualTo("abbc");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "b", "ab"})
+    void copyThatWasRestoredWithFewerQueuesGrowsIntoItsPart(String restored) {
+        create("t", "a", "b", "cc");
+        int topicId = copy("b", "t").topicId();
+        Map<String, Integer> backups = new TreeMap<>();
+        for (String group : List.of("a", "b")) {
+            if (restored.contains(group)) {
+                backups.put(group, world.leader(group).lastIndex());
+            }
+            world.leader(group)
+                    .propose(new ConfigureTopic(1, "t", new CreateTopic(1, "t", 2, Duration.ofDays(1)).settings()));
+        }
+        assertThat(use("a", "t")).isEmpty();
+        Topic used = describe("c", "t");
+        backups.forEach(this::loseAndRestore);
+        world.run(REPAIR_MILLIS);
+
+        assertThat(hostsOf(describe("c", "t"))).isEqualTo("aabbcc");
+        assertThat(GROUPS).allSatisfy(group -> {
+            assertThat(copy(group, "t").partitionMap()).isEqualTo(used.map());
+            assertThat(copy(group, "t").queueCount()).isEqualTo(2);
+        });
+        assertThat(copy("b", "t").topicId()).isEqualTo(topicId);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "b"})
+    void restoredCopyOfATopicThatWasCompactedLaterBecomesItsPartAgain(String restored) {
+        create("t", "a", "bb", "c");
+        int beforeUse = world.leader(restored).lastIndex();
+        assertThat(use("a", "t")).isEmpty();
+        GROUPS.forEach(group -> compact(group, "t"));
+        loseAndRestore(restored, beforeUse);
+        // A restored broker group copies the newer settings of the others.
+        compact(restored, "t");
+        assertThat(copy(restored, "t")).matches(topic -> topic.isCompacted() && !topic.pinned());
+        world.run(REPAIR_MILLIS);
+
+        assertThat(hostsOf(describe("c", "t"))).isEqualTo("abbc");
+        assertThat(use(restored, "t")).isEmpty();
+    }
+
+    @Test
+    void fifoTopicInThePlaceOfACompactedPartDoesNotBlockTheOwner() {
+        create("t", "a", "b");
+        assertThat(use("a", "t")).isEmpty();
+        compact("a", "t");
+        TopicView owner = copy("a", "t");
+        world.stop("b");
+        world.leaders.values().forEach(world::refreshRoutes);
+        world.run(8000);
+        assertThat(world.await(world.leader("a").cluster.forget("b"))).isEmpty();
+        world.start("b")
+                .propose(new CreateTopic(1, "t", 1, Duration.ofDays(1), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
+        world.leaders.values().forEach(world::refreshRoutes);
+        world.run(REPAIR_MILLIS);
+
+        assertThat(copy("b", "t").pinned()).isFalse();
+        assertThat(copy("a", "t")).isEqualTo(owner);
+    }
+
+    /** An original that still ran would keep serving its part. */
+    private void loseAndRestore(String group, int lastIndex) {
+        SimulatedLeader original = world.leader(group);
+        world.stop(group);
+        world.restore(original, Restore.TAKE_OVER, lastIndex);
+    }
+
+    private void compact(String group, String topic) {
+        var compaction = CompactionPolicy.of(CleanupPolicy.COMPACT, 0, 0, 1, 0.5);
+        world.leader(group).propose(new ConfigureTopic(1, topic, TopicSettings.NONE.withCompaction(compaction)));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
 import io.argosy.broker.leader.cluster.PartError;
+import io.argosy.broker.leader.cluster.PartHost;
 import io.argosy.broker.leader.cluster.PartitionMapOwner;
 import io.argosy.broker.leader.cluster.ReportedTopics;
 import io.argosy.broker.state.command.BrokerGroupStage;
@@ -20,6 +21,7 @@ import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.PartitionMapInfo.Operation;
 import io.argosy.wire.route.PartitionMap;
@@ -104,6 +106,77 @@ final class PartLifeCycleTest {
         world.isolated.add("g2");
         assertThatThrownBy(() -> world.await(maps("g1").delete(topic, 0))).hasMessageContaining("g2 does not respond");
         assertThat(part("g1")).contains(topic);
+    }
+
+    /** Limits the number of topics in one broker group. Its reservations never expire. */
+    private record TopicQuota(int limit, Set<String> names) implements PartHost.Quotas {
+        @Override
+        public Optional<String> reserve(PartHost.Request request) {
+            if (names.size() == limit) {
+                return Optional.of("over quota");
+            }
+            names.add(request.command().part().name());
+            return Optional.empty();
+        }
+
+        @Override
+        public void release(PartHost.Request request) {
+            names.remove(request.command().part().name());
+        }
+
+        @Override
+        public boolean limits(String user) {
+            return true;
+        }
+    }
+
+    /** Returns the names that count toward the quota. */
+    private Set<String> limitTopics(String group, int limit) {
+        var quota = new TopicQuota(limit, new HashSet<>());
+        leader(group).cluster.partHost().setQuotas(quota);
+        return quota.names();
+    }
+
+    @Test
+    void concurrentCreationsOfAllOwnersUseTheWholeQuota() {
+        var counted = GROUPS.stream().map(group -> limitTopics(group, 10)).toList();
+        List<CompletableFuture<TopicView>> creations = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            PartitionMapOwner owner = maps(GROUPS.get(i % 3));
+            var topic = new CreateTopic(1, "t" + i, 3, Duration.ofDays(1));
+            creations.add(owner.create("shop", topic, owner.groupsFor(topic.name(), 3), List.of()));
+        }
+        world.run(5000);
+
+        List<String> created = creations.stream()
+                .filter(creation -> creation.isDone() && !creation.isCompletedExceptionally())
+                .map(creation -> creation.join().name())
+                .toList();
+        assertThat(created).hasSize(10);
+        assertThat(counted).containsOnly(Set.copyOf(created));
+    }
+
+    @Test
+    void rejectedCreationKeepsNoQuotaInOtherBrokerGroups() {
+        var counted = List.of(limitTopics("g1", 1), limitTopics("g2", 1), limitTopics("g3", 0));
+
+        assertThatThrownBy(() -> create("g2", "g3", "g1")).hasMessageContaining("g3: over quota");
+
+        assertThat(counted).allMatch(Set::isEmpty);
+    }
+
+    @Test
+    void olderBrokerGroupIsNotAskedToReleaseAQuota() {
+        world.featureLevel = Feature.FIRST_USE_MAPS.level() - 1;
+        world.start("g0");
+        world.leaders.values().forEach(world::refreshRoutes);
+        world.run(5000);
+        Set<String> counted = limitTopics("g0", 1);
+        limitTopics("g1", 0);
+
+        assertThatThrownBy(() -> create("g1", "g0")).hasMessageContaining("g1: over quota");
+
+        assertThat(counted).containsExactly("t");
     }
 
     @Test
@@ -299,7 +372,7 @@ final class PartLifeCycleTest {
 
     @Test
     void replacementKeepsAMatchingCopyAndLeavesOtherTopicsOfTheNameAlone() {
-        for (int queueCount : List.of(2, 5)) {
+        for (int queueCount : List.of(1, 2, 5)) {
             world = start(0);
             create("g1", "g2");
             loseAndForget("g1");
@@ -309,7 +382,7 @@ final class PartLifeCycleTest {
             world.run(10_000);
 
             assertThat(part("g1").orElseThrow().topicId()).isEqualTo(topicId);
-            assertThat(part("g1").orElseThrow().pinned()).isEqualTo(queueCount == 2);
+            assertThat(part("g1").orElseThrow().pinned()).isEqualTo(queueCount <= 2);
             assertThat(part("g2")).isPresent();
         }
     }
