@@ -22,6 +22,7 @@ record TopicBatchRpc(Supplier<DelegatedAdminService> admin) {
     private static final Duration REQUEST_TIMEOUT = PeerAdminClient.TIMEOUT.minusSeconds(1);
 
     /** Returns a future for each request. Uses single calls if the batch is too large, or if the broker is older. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The inner futures are composed into the results.
     static List<CompletableFuture<CreateTopicResponse>> send(
             List<CreateTopicRequest> requests,
             Function<CreateTopicBatchRequest, CompletableFuture<CreateTopicBatchResponse>> batchCall,

@@ -188,6 +188,7 @@ final class HostCopy {
     }
 
     /** Like {@link #serve}, for topics whose UUIDs only the copy knows. A partition without a copied offset waits for the host. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed into the result.
     CompletableFuture<Result> serveByTopicName(Operation operation) {
         CompletableFuture<CompletableFuture<Result>> started = lastKeySearch
                 .handleAsync((done, failure) -> findKeys(operation), context.workers())
