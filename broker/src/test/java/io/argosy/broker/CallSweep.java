@@ -233,7 +233,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
         fields.put("clientID", "sweep");
         fields.put("key", code == RequestCode.CHANGE_KEY_VALUE_CONFIG ? target.topic : "key");
         RecallHandle.decode(target.receiptHandle)
-                .ifPresent(handle -> fields.put("recallHandle", handle.encodeForRemoting(target.topic)));
+                .ifPresent(handle -> fields.put("recallHandle", handle.encodeWithTopic(target.topic)));
         fields.put("bname", "g1");
         fields.put("namespace", "ORDER_TOPIC_CONFIG");
         fields.put("statsName", "TOPIC_PUT_NUMS");

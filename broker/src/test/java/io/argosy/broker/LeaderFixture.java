@@ -27,6 +27,7 @@ import io.argosy.broker.leader.retention.SpaceMonitor;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.legacy.SavingRetention;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
+import io.argosy.broker.leader.timer.RecallProposer;
 import io.argosy.broker.leader.transaction.BranchParticipant;
 import io.argosy.broker.leader.transaction.BranchRouter;
 import io.argosy.broker.log.HistoryDirectory;
@@ -205,6 +206,11 @@ public final class LeaderFixture {
             }
         };
         return new PreTrimCopier(proposer, state, pendingReader, Runnable::run, withoutDelay, clock);
+    }
+
+    /** Returns a proposer that knows no other broker group. */
+    public RecallProposer recallProposer() {
+        return new RecallProposer("g1", proposer, state, pendingReader, Optional::empty, Runnable::run, clock);
     }
 
     /** Returns the space monitor for a log of the given capacity. */

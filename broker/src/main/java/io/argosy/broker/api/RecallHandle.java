@@ -31,7 +31,7 @@ public record RecallHandle(
     }
 
     /** Returns the form of the handle that clients of all protocols accept. */
-    public String encodeForRemoting(String topic) {
+    public String encodeWithTopic(String topic) {
         return RecallHandleCodec.wrap(encode(), topic, brokerGroup, dueMillis, messageId);
     }
 

@@ -477,7 +477,7 @@ public final class MessagePublisher implements Publisher {
             } else {
                 // The handler of a remoting send wraps the handle itself, and an older one expects the short form.
                 message.recallHandle =
-                        Optional.of(senderId != 0 ? handle.encode() : handle.encodeForRemoting(topic.name()));
+                        Optional.of(senderId != 0 ? handle.encode() : handle.encodeWithTopic(topic.name()));
             }
         }
 

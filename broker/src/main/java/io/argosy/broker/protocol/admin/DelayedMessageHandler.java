@@ -114,7 +114,7 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
                 dependencies.state().pending().ticketNumbering().toClientTicket(message.ticket()),
                 content.id());
         return info.setMessageId(content.messageIdOrUnreadableReason())
-                .setRecallHandle(handle.encodeForRemoting(info.getTopic()))
+                .setRecallHandle(handle.encodeWithTopic(info.getTopic()))
                 .build();
     }
 

@@ -206,7 +206,7 @@ final class RemotingSendHandler {
         fields.put(
                 "transactionId", ByteString.copyFrom(first.messageId().slice()).toStringUtf8());
         var recall = first.recallHandle().flatMap(RecallHandle::decode);
-        recall.ifPresent(handle -> fields.put("recallHandle", handle.encodeForRemoting(request.namespacedName(topic))));
+        recall.ifPresent(handle -> fields.put("recallHandle", handle.encodeWithTopic(request.namespacedName(topic))));
         fields.put(RemotingProperties.REGION, "DefaultRegion");
         fields.put(RemotingProperties.TRACE_ENABLED, "false");
         traces.addSwitchTo(fields);

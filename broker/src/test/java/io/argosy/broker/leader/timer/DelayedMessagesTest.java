@@ -724,14 +724,7 @@ class DelayedMessagesTest implements LeadershipView {
     private RecallMessageResponse recall(String handle) {
         DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposer,
-                new RecallProposer(
-                        "g1",
-                        leader.proposer,
-                        leader.state,
-                        leader.pendingReader,
-                        Optional::empty,
-                        Runnable::run,
-                        leader.clock),
+                leader.recallProposer(),
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 new DelayedMessageAdmission("g1", leader.features, leader.pendingTable, any -> Optional.empty()),
                 leader.clock);

@@ -28,7 +28,6 @@ import io.argosy.raft.LogEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -115,7 +114,7 @@ final class RecallOfCopiesTest {
 
         assertThat(recall(first)).isEqualTo(CancelResult.AGAIN);
         assertThat(lastRecall()).as("for the other broker groups").isEqualTo(recall);
-        leader.commit(proposer().commandForCopies("bills", recall).orElseThrow());
+        leader.commit(leader.recallProposer().commandForCopies("bills", recall).orElseThrow());
 
         assertThat(releaseAll()).containsExactly("a");
     }
@@ -178,20 +177,10 @@ final class RecallOfCopiesTest {
         return ticket;
     }
 
-    private RecallProposer proposer() {
-        return new RecallProposer(
-                "g1",
-                leader.proposer,
-                leader.state,
-                leader.pendingReader,
-                Optional::empty,
-                Runnable::run,
-                leader.clock);
-    }
-
     private CancelResult recall(long ticket) {
         List<CancelResult> results = new ArrayList<>();
-        proposer().recall(1, ticket, outcome -> results.add(((Outcome.Done<CancelResult>) outcome).result()));
+        leader.recallProposer()
+                .recall(1, ticket, outcome -> results.add(((Outcome.Done<CancelResult>) outcome).result()));
         return results.get(0);
     }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the users and permissions from Kafka's requests allow in all protocols. */
+/** The operations that users and permissions from Kafka's requests allow in all protocols. */
 final class KafkaOperationsTest {
 
     @ParameterizedTest
