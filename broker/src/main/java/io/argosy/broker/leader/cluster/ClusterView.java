@@ -100,6 +100,11 @@ public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
                                         peer.report.orElseThrow().confirmation()));
     }
 
+    /** Returns whether there are peers, and none responds. This broker group then cannot learn of a new coordinator. */
+    public boolean isIsolated() {
+        return !peers.isEmpty() && peers.stream().noneMatch(Peer::responsive);
+    }
+
     /** Returns an error if a broker group is unresponsive. */
     public Optional<BrokerError> unavailable() {
         return unavailable(peers);

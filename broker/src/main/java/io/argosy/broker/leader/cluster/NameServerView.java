@@ -27,6 +27,9 @@ public interface NameServerView {
     /** Returns whether the latest request succeeded, and showed that this leader is running and has this version of the topics. */
     boolean confirms(String group, MetadataLeader.Confirmation confirmation);
 
+    /** Returns whether the latest request succeeded, and showed that the broker group is unavailable or unregistered. */
+    boolean confirmsOutageOf(String group);
+
     /** Returns the other broker groups that may store cluster settings; empty while no name server has responded yet. */
     Optional<List<BrokerGroup>> possibleClusterSettingsSources();
 

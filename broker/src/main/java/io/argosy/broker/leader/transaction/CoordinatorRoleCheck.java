@@ -2,8 +2,6 @@ package io.argosy.broker.leader.transaction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.argosy.broker.leader.cluster.ClusterView;
-import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.state.directory.DirectoryTable;
 import java.time.Duration;
@@ -75,16 +73,12 @@ final class CoordinatorRoleCheck {
 
     private void survey(long startNanos, CompletableFuture<Void> done) {
         var unused = router.survey().thenAccept(view -> {
-            if (hasResponse(view) || timers.nanoTime() - startNanos >= WAIT_MAX.toNanos()) {
+            if (!view.isIsolated() || timers.nanoTime() - startNanos >= WAIT_MAX.toNanos()) {
                 checkedNanos = OptionalLong.of(startNanos);
                 done.complete(null);
             } else {
                 timers.schedule(RETRY_DELAY.toNanos(), () -> survey(startNanos, done));
             }
         });
-    }
-
-    private static boolean hasResponse(ClusterView view) {
-        return view.peers().isEmpty() || view.peers().stream().anyMatch(Peer::responsive);
     }
 }

@@ -147,6 +147,12 @@ public final class BrokerGroupRouteCache implements NameServerView, AutoCloseabl
                                 && replica.id() == confirmation.leader().value());
     }
 
+    @Override
+    public boolean confirmsOutageOf(String group) {
+        CachedGroup cached = cachedGroups.get(group);
+        return lastFetchSucceeded && (cached == null || !cached.group.available());
+    }
+
     int highestBrokerNameCount() {
         return highestBrokerNameCount.get();
     }

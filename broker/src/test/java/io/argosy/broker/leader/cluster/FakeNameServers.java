@@ -41,6 +41,11 @@ public class FakeNameServers implements NameServerView {
     }
 
     @Override
+    public boolean confirmsOutageOf(String group) {
+        return groups().stream().noneMatch(route -> route.name().equals(group) && route.available());
+    }
+
+    @Override
     public Optional<BrokerGroup> ownRoute() {
         return Optional.empty();
     }

@@ -74,7 +74,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
     private final InMemoryStateStore store;
     ResourceAuthorizer authorizer = (caller, action, resource, resourceName) -> true;
     List<BrokerGroup> routes = List.of();
-    final SimulatedRouteCache nameServers = new SimulatedRouteCache(this);
+    final SimulatedRouteCache nameServers;
     boolean deposed;
 
     /** Plants a fault by changing the commands that the leader proposes. */
@@ -86,6 +86,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
         this.uuid = uuid;
         this.term = term;
         this.store = store;
+        nameServers = new SimulatedRouteCache(world, this);
         replica = new LeaderFixture(store, log);
         replica.raft.becomeLeaderInTerm(term);
         replica.commit(new RaiseFeatureLevel(1, world.featureLevel));

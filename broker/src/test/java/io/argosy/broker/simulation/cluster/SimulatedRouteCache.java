@@ -20,12 +20,14 @@ final class SimulatedRouteCache extends FakeNameServers implements RouteSource {
     /** The registration of a broker group at a name server. */
     record Registration(BrokerGroup group, Map<String, TopicQueues> topics, Set<String> immovableTopics) {}
 
+    private final SimulatedCluster world;
     private final SimulatedLeader leader;
     private List<Registration> others = List.of();
     Consumer<Runnable> refresher = Runnable::run;
 
-    SimulatedRouteCache(SimulatedLeader leader) {
+    SimulatedRouteCache(SimulatedCluster world, SimulatedLeader leader) {
         super(() -> leader.routes);
+        this.world = world;
         this.leader = leader;
     }
 
@@ -78,6 +80,18 @@ final class SimulatedRouteCache extends FakeNameServers implements RouteSource {
                 .filter(other -> other.group.name().equals(group))
                 .flatMap(other -> other.immovableTopics.stream())
                 .collect(Collectors.toSet());
+    }
+
+    /** An isolated broker group reaches no name server. */
+    @Override
+    public boolean confirmsOutageOf(String group) {
+        return !world.isolated.contains(leader.name)
+                && (world.isolated.contains(group) || !isRunning(group));
+    }
+
+    private boolean isRunning(String group) {
+        SimulatedLeader other = world.leaders.get(group);
+        return other != null && !world.paused.containsKey(other);
     }
 
     @Override

@@ -29,6 +29,12 @@ final class TransactionSeedsTest {
         assertThat(new TransactionSimulation(9951535, Break.NONE).run()).isEmpty();
     }
 
+    /** A member of the new coordinator looks up its offsets at the former one, which is isolated. */
+    @Test
+    void replacedCoordinatorDoesNotServeItsOffsetCopy() {
+        assertThat(new TransactionSimulation(9960425, Break.NONE).run()).isEmpty();
+    }
+
     /** A hand-over follows a forced recovery, and one broker group is restored before the others. */
     @ParameterizedTest
     @ValueSource(longs = {9802069, 9802262})

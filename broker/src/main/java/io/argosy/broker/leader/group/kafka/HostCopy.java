@@ -9,6 +9,7 @@ import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
+import io.argosy.broker.leader.cluster.NameServerView;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.offsetcopy.CopiedOffset;
@@ -137,7 +138,17 @@ final class HostCopy {
                 && context.nanoTime() - downSinceNanos.getAsLong() >= OUTAGE_NANOS
                 && !responds(view)
                 && !loader.isRunning()
-                && isValid(view);
+                && isValid(view)
+                && !mayBeReplacedCoordinator(view);
+    }
+
+    /**
+     * An isolated coordinator cannot tell the host's outage from its own replacement, after which the host accepts commits that the copy
+     * lacks. A name server can.
+     */
+    private boolean mayBeReplacedCoordinator(ClusterView view) {
+        NameServerView nameServers = context.cluster().members().nameServers();
+        return view.isIsolated() && !nameServers.confirmsOutageOf(name().orElseThrow());
     }
 
     /** Returns whether the copy can stand in for the host, once that has been down for long enough. */
