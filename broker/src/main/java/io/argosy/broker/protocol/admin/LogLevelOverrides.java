@@ -3,16 +3,18 @@ package io.argosy.broker.protocol.admin;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import io.argosy.broker.leader.core.MonotonicScheduler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Changes log levels temporarily at an operator's request. Requires Logback. */
+/** Changes log levels temporarily at an operator's request. Requires Logback. Thread-safe. */
 final class LogLevelOverrides {
 
     private static final org.slf4j.Logger log = LoggerFactory.getLogger(LogLevelOverrides.class);
@@ -31,20 +33,29 @@ final class LogLevelOverrides {
     private record LevelOverride(@Nullable Level originalLevel, long sequenceNumber) {}
 
     private final LoggerContext loggers;
-    private final MonotonicScheduler timers;
+    private final BiConsumer<Duration, Runnable> timer;
 
     // Guarded by this, because requests and timers run on different threads.
     private final Map<String, LevelOverride> overridesByLogger = new HashMap<>();
     private long overrideCount;
 
-    /** Creates an instance for the loggers of this process. */
-    LogLevelOverrides(MonotonicScheduler timers) {
-        this((LoggerContext) LoggerFactory.getILoggerFactory(), timers);
+    /** Holds the only instance, so that an embedded broker without Logback never creates it. */
+    private static final class ProcessInstance {
+        static final LogLevelOverrides OVERRIDES = new LogLevelOverrides(
+                (LoggerContext) LoggerFactory.getILoggerFactory(),
+                (delay, task) -> CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS)
+                        .execute(task));
     }
 
-    LogLevelOverrides(LoggerContext loggers, MonotonicScheduler timers) {
+    /** @param timer runs a task after a delay */
+    LogLevelOverrides(LoggerContext loggers, BiConsumer<Duration, Runnable> timer) {
         this.loggers = loggers;
-        this.timers = timers;
+        this.timer = timer;
+    }
+
+    /** The replicas of a process share its loggers, so they share the overrides, which expire even if a replica stops. */
+    static LogLevelOverrides ofProcess() {
+        return ProcessInstance.OVERRIDES;
     }
 
     /**
@@ -80,7 +91,7 @@ final class LogLevelOverrides {
         overridesByLogger.put(logger.getName(), change);
         log.info("log level set of={} level={} forSeconds={}", logger.getName(), level, time.toSeconds());
         logger.setLevel(Level.toLevel(level));
-        timers.schedule(time.toNanos(), () -> restoreLevel(logger, change));
+        timer.accept(time, () -> restoreLevel(logger, change));
     }
 
     private synchronized void restoreLevel(Logger logger, LevelOverride change) {

@@ -31,7 +31,7 @@ final class ProcessControlHandler {
     ProcessControlHandler(AdminDependencies.ProcessControls controls) {
         this.controls = controls;
         this.levels = LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")
-                ? Optional.of(new LogLevelOverrides(controls.timers()))
+                ? Optional.of(LogLevelOverrides.ofProcess())
                 : Optional.empty();
     }
 

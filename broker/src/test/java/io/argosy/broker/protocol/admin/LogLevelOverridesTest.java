@@ -1,18 +1,20 @@
 package io.argosy.broker.protocol.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import io.argosy.broker.leader.core.MonotonicScheduler;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 final class LogLevelOverridesTest {
 
@@ -23,18 +25,8 @@ final class LogLevelOverridesTest {
     private final Logger raftLogger = loggers.getLogger("io.argosy.raft.node.ReplicaEventLoop");
     private final Logger libraryLogger = loggers.getLogger("io.grpc.Server");
     private final TreeMap<Long, Runnable> scheduledTasks = new TreeMap<>();
-    private final LogLevelOverrides levels = new LogLevelOverrides(loggers, new MonotonicScheduler() {
-        @Override
-        public long nanoTime() {
-            return 0;
-        }
-
-        @Override
-        public Handle schedule(long delayNanos, Runnable action) {
-            scheduledTasks.put(delayNanos, action);
-            return () -> scheduledTasks.remove(delayNanos);
-        }
-    });
+    private final LogLevelOverrides levels =
+            new LogLevelOverrides(loggers, (delay, task) -> scheduledTasks.put(delay.toNanos(), task));
 
     @BeforeEach
     void resetLevels() {
@@ -57,6 +49,19 @@ final class LogLevelOverridesTest {
         advanceTo(TEN_MINUTES);
 
         assertThat(leaseLogger.getEffectiveLevel()).isEqualTo(Level.INFO);
+    }
+
+    @Test
+    void overridesOfTwoReplicasExpireWithoutTheirTimers() {
+        var logger = (Logger) LoggerFactory.getLogger("io.argosy");
+        Level configured = logger.getLevel();
+
+        assertThat(LogLevelOverrides.ofProcess().set("error", "", Duration.ofMillis(50)))
+                .isEmpty();
+        assertThat(LogLevelOverrides.ofProcess().set("trace", "", Duration.ofMillis(100)))
+                .isEmpty();
+
+        await().until(() -> Objects.equals(logger.getLevel(), configured));
     }
 
     @Test

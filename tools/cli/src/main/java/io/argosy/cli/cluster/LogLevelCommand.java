@@ -14,9 +14,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "log-level",
         description = {
-            "Temporarily changes the log level of a running replica.",
+            "Temporarily changes the log level of a running replica, and so of the other replicas in its process.",
             "The configured level is restored when the time given with --for has passed, or when the"
-                    + " replica restarts."
+                    + " process restarts."
         },
         footer = "argosy raft log-level debug --replica 2 --component raft --for 10m")
 final class LogLevelCommand extends SingleReplicaCommand {
