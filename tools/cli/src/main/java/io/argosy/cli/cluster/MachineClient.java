@@ -106,7 +106,8 @@ public record MachineClient(AdminClient admin, String address) {
                     .toList();
         } catch (CommandFailure e) {
             if (e.exitCode() == CliExitCodes.NOT_REACHABLE) {
-                throw CommandFailure.unreachable(e.getMessage() + ". If 'argosy-broker' has exited, its replicas are"
+                throw CommandFailure.unreachable(e.getMessage()
+                        + ". If admin.host is set, pass that address in --machines. If 'argosy-broker' has exited, its replicas are"
                         + " stopped. Control that service, and 'argosy-broker@NAME', with systemctl");
             }
             if (e.exitCode() == CliExitCodes.REJECTED) {
