@@ -42,6 +42,7 @@ import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.queue.QueueReader;
@@ -245,7 +246,7 @@ final class BrokerListenerWiring {
                 state.features(),
                 replica.metrics,
                 leader.leadership(),
-                new ClusterRoutes(ownRoutes, replica.otherGroupRoutes),
+                new ClusterRoutes(ownRoutes, replica.otherGroupRoutes, this::storedDirectory),
                 leader.clients(),
                 replica.authorizer,
                 replica.namespaces,
@@ -256,6 +257,14 @@ final class BrokerListenerWiring {
                 replica.clientLimits,
                 replica.timers,
                 replica.context.clock);
+    }
+
+    private BrokerGroupDirectory storedDirectory() {
+        return replica.node
+                .status()
+                .groupUuid()
+                .map(replica.state.directory()::directoryOf)
+                .orElse(BrokerGroupDirectory.EMPTY);
     }
 
     private ClusterMetadataService clusterMetadata(BrokerRoutes ownRoutes, ComponentLifecycle lifecycle) {

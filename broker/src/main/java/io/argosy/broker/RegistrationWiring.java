@@ -9,7 +9,6 @@ import io.argosy.broker.protocol.registration.RegistrarConfig;
 import io.argosy.broker.protocol.registration.ReportedRaftState;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.raft.RaftStatus;
@@ -17,7 +16,6 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.session.ClientSettingsPolicy;
-import io.argosy.wire.route.DescribeClusterService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -145,9 +143,6 @@ final class RegistrationWiring {
                                 .restoreInfo
                                 .map(restore -> restore.getPromotion().getReplacedGroupUuid())
                                 .orElse(ByteString.EMPTY),
-                        replica.state.directory().directoryOf(uuid).listings().stream()
-                                .filter(Listing::removed)
-                                .map(listing -> DescribeClusterService.uuidToBytes(listing.uuid()))
-                                .toList()));
+                        replica.state.directory().directoryOf(uuid)));
     }
 }

@@ -2,6 +2,7 @@ package io.argosy.client;
 
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.GroupOutage;
+import io.argosy.proto.v1.GroupView;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -11,12 +12,20 @@ import java.util.Optional;
  *
  * @param groups the broker groups
  * @param refused the processes whose registration the name server rejects because another process has the same name
+ * @param absentGroups the broker groups that belong to the cluster, but are down and no longer listed by the name server. They have
+ *     no UUID and no replicas, and stay until they return or an operator runs {@code argosy broker-group forget}
  */
-public record ClusterDescription(List<Group> groups, List<Refused> refused) {
+public record ClusterDescription(List<Group> groups, List<Refused> refused, List<Group> absentGroups) {
 
     public ClusterDescription {
         groups = List.copyOf(groups);
         refused = List.copyOf(refused);
+        absentGroups = List.copyOf(absentGroups);
+    }
+
+    /** Creates the description of a cluster without absent broker groups. */
+    public ClusterDescription(List<Group> groups, List<Refused> refused) {
+        this(groups, refused, List.of());
     }
 
     /** Creates the description of a cluster in which the name server has rejected no broker's registration. */
@@ -110,20 +119,7 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
     static ClusterDescription of(DescribeClusterResponse response) {
         return new ClusterDescription(
                 response.getGroupsList().stream()
-                        .map(group -> new Group(
-                                group.getName(),
-                                HexFormat.of().formatHex(group.getGroupUuid().toByteArray()),
-                                group.getTerm(),
-                                group.getLeaderId() == 0 ? Optional.empty() : Optional.of(group.getLeaderId()),
-                                group.getReplicasList().stream()
-                                        .map(replica -> new Replica(
-                                                replica.getReplicaId(),
-                                                replica.getClientAddress(),
-                                                replica.getAdminAddress(),
-                                                replica.getConnected()))
-                                        .toList(),
-                                group.getLeaving(),
-                                outageOf(group.getOutage())))
+                        .map(ClusterDescription::groupOf)
                         .toList(),
                 response.getRefusedList().stream()
                         .map(rejected -> new Refused(
@@ -131,6 +127,26 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
                                 rejected.getReplicaId(),
                                 rejected.getClientAddress(),
                                 rejected.getReason()))
+                        .toList(),
+                response.getAbsentGroupsList().stream()
+                        .map(ClusterDescription::groupOf)
                         .toList());
+    }
+
+    private static Group groupOf(GroupView group) {
+        return new Group(
+                group.getName(),
+                HexFormat.of().formatHex(group.getGroupUuid().toByteArray()),
+                group.getTerm(),
+                group.getLeaderId() == 0 ? Optional.empty() : Optional.of(group.getLeaderId()),
+                group.getReplicasList().stream()
+                        .map(replica -> new Replica(
+                                replica.getReplicaId(),
+                                replica.getClientAddress(),
+                                replica.getAdminAddress(),
+                                replica.getConnected()))
+                        .toList(),
+                group.getLeaving(),
+                outageOf(group.getOutage()));
     }
 }

@@ -9,7 +9,9 @@ import io.argosy.proto.v1.FullState;
 import io.argosy.proto.v1.GroupFence;
 import io.argosy.proto.v1.ReplicaAddress;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -88,6 +90,12 @@ final class RegistrationDecoder {
         return state.getForgottenGroupUuidsList().stream()
                 .map(RegistrationDecoder::uuid)
                 .toList();
+    }
+
+    static Map<UUID, String> decodeMembers(FullState state) {
+        Map<UUID, String> names = new HashMap<>();
+        state.getMembersList().forEach(member -> names.put(uuid(member.getGroupUuid()), member.getGroupName()));
+        return names;
     }
 
     private static UUID uuid(ByteString bytes) {

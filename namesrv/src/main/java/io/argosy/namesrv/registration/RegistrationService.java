@@ -13,6 +13,7 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -110,12 +111,14 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
         private RegistrationResult applyFullState(FullState full, long nowNanos) {
             ReplicaRegistration state = RegistrationDecoder.decodeRegistration(full);
             List<UUID> forgotten = RegistrationDecoder.decodeForgottenGroups(full);
+            Map<UUID, String> members = RegistrationDecoder.decodeMembers(full);
             RegistrationDecoder.decodeReplacedGroupUuid(full)
                     .ifPresent(replaced -> session.onGroupReplaced(state.token(), replaced));
             if (full.getGone()) {
                 return session.onGroupRemoved(state);
             }
             RegistrationResult result = session.applyFullRegistration(state, nowNanos);
+            session.onMembersListed(members);
             session.onGroupsForgotten(forgotten, nowNanos);
             return result;
         }

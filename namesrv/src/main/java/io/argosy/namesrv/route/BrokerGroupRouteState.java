@@ -51,6 +51,9 @@ final class BrokerGroupRouteState {
     /** The broker groups that this one has removed from its directory. */
     List<UUID> forgottenPeers = List.of();
 
+    /** The names of the broker groups that its directory still lists. */
+    Map<UUID, String> members = Map.of();
+
     /** Whether the broker group is omitted from all routes. Only its {@link #consumerGroupsBeforeOutage} are still needed. */
     boolean isForgotten;
 

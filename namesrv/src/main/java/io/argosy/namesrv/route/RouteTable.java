@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -187,6 +188,13 @@ public final class RouteTable {
                             replacementsByGroupUuid.keySet().iterator().next());
                 }
                 groupNameOwners.release(successor.groupName(), replaced);
+            }
+        }
+
+        /** Handles the members of the cluster in a full registration. Call it after that was applied. */
+        public void onMembersListed(Map<UUID, String> members) {
+            synchronized (RouteTable.this) {
+                currentGroup().ifPresent(group -> group.members = members);
             }
         }
 
@@ -373,16 +381,33 @@ public final class RouteTable {
 
     /** A broker group that was forgotten by mistake can register again. */
     private void dropForgottenGroups(long nowNanos) {
-        List<UUID> forgotten = groups.values().stream()
-                .filter(BrokerGroupRouteState::hasConnectedReplica)
-                .flatMap(group -> group.forgottenPeers.stream())
-                .toList();
+        List<UUID> forgotten = forgottenUuids();
         for (BrokerGroupRouteState group : groups.values()) {
             if (!group.isForgotten && !group.hasConnectedReplica() && forgotten.contains(group.groupUuid)) {
                 log.info("group was forgotten name={} uuid={}", group.name, group.groupUuid);
                 group.forget(nowNanos);
             }
         }
+    }
+
+    private List<UUID> forgottenUuids() {
+        return groups.values().stream()
+                .filter(BrokerGroupRouteState::hasConnectedReplica)
+                .flatMap(group -> group.forgottenPeers.stream())
+                .toList();
+    }
+
+    /** Returns the members that a running broker group lists, except those that have left or that another has forgotten. */
+    public synchronized List<String> memberNames() {
+        Map<UUID, String> members = new HashMap<>();
+        for (BrokerGroupRouteState group : groups.values()) {
+            if (group.hasConnectedReplica()) {
+                members.putAll(group.members);
+            }
+        }
+        forgottenUuids().forEach(members::remove);
+        removedGroups.forEach(left -> members.remove(left.groupUuid()));
+        return List.copyOf(members.values());
     }
 
     /** Returns the consumer groups that were reading from the forgotten broker groups, and start at the latest offset. */

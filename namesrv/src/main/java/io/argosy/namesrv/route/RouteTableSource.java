@@ -23,6 +23,11 @@ public final class RouteTableSource implements RouteSource {
     }
 
     @Override
+    public List<String> memberNames() {
+        return table.memberNames();
+    }
+
+    @Override
     public List<TopicQueues> queuesPerBrokerGroup(String topic) {
         return table.queuesPerBrokerGroup(topic).stream()
                 .map(place -> TopicQueues.of(toBrokerGroup(place.group()), place.topic()))

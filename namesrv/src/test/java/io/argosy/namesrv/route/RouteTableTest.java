@@ -18,6 +18,7 @@ import io.argosy.wire.route.RouteSource;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -216,6 +217,17 @@ final class RouteTableTest {
 
         assertThat(onlyGroup().name()).isEqualTo("g2");
         assertThat(table.queuesPerBrokerGroup("orders")).isEmpty();
+    }
+
+    @Test
+    void memberIsListedUntilARunningBrokerGroupForgetsIt() {
+        RegistrationSession other = registerOtherBrokerGroup();
+        other.onMembersListed(Map.of(GROUP, "g1"));
+        assertThat(table.memberNames()).containsExactly("g1");
+
+        other.onGroupsForgotten(List.of(GROUP), nowNanos);
+
+        assertThat(table.memberNames()).isEmpty();
     }
 
     @Test

@@ -87,6 +87,15 @@ final class OrderedTopicsTest extends GrowingCluster {
     }
 
     @Test
+    @Order(1)
+    void creationAddsNoHostAfterTheFirstMessage() throws Exception {
+        createTopic("used --ordered --queues 2 --broker-group g1");
+        runOk("g1", "produce used -m x --partition-key a");
+
+        assertFails(CliExitCodes.REJECTED, "topic create used --ordered --broker-group g2", "would move keys");
+    }
+
+    @Test
     @Order(2)
     void atomicSendUsesTheQueueOfItsKeyOrFails() {
         try (var client = client("g1");

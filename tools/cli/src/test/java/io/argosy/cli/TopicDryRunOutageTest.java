@@ -2,22 +2,24 @@ package io.argosy.cli;
 
 import static io.argosy.cli.TestClusters.awaitCommand;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerInternals;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Dry runs end as their real runs do while only the brokers know that broker group g3 is down, and during a hand-over. */
+/** Dry runs end as their real runs do while broker group g3 is down and no name server lists it, and during a hand-over. */
 final class TopicDryRunOutageTest extends GrowingCluster {
 
     @Override
@@ -38,6 +40,8 @@ final class TopicDryRunOutageTest extends GrowingCluster {
         createTopic("plain --broker-group g3");
         createTopic("payments --broker-group g3 --type fifo");
         createTopic("ledger --broker-group g3 --type fifo");
+        createTopic("removed --broker-group g1");
+        runOk("g1", "topic delete removed --yes");
         createTopic("partial --broker-group g1 --queues 1 --pin");
         awaitCommand().untilAsserted(() -> runOk("g1", "topic spread partial --broker-group g3 --queues 1 --yes"));
 
@@ -57,20 +61,61 @@ final class TopicDryRunOutageTest extends GrowingCluster {
         }
         restartNameServer();
         awaitAllLeaders();
-        awaitCommand()
-                .untilAsserted(() -> assertThat(runForJson("broker-group list").findValuesAsText("name"))
-                        .containsExactly("g1", "g2"));
+        awaitCommand().untilAsserted(() -> assertThat(replicaCounts()).containsExactly("1", "1", "0"));
+    }
+
+    private List<String> replicaCounts() throws IOException {
+        return runForJson("broker-group list").findValuesAsText("replicas");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"partial: {}, added: {groups: 2, pin: true}", "added: {}"})
-    void fileThatNeedsTheMissingBrokerGroupChangesNothing(String topics) throws IOException {
-        assertRejected(prune("local: {retention: 7d}, reachable: {}, spread: {}, " + topics), "broker group g3");
+    @ValueSource(
+            strings = {
+                "export",
+                "topic delete split --yes",
+                "topic undelete removed --replace",
+                "topic describe payments",
+                "topic alter payments --ttl 1h",
+                "raft status --broker-group g3"
+            })
+    void commandThatNeedsTheMissingBrokerGroupFailsAtEveryEndpoint(String command) {
+        for (Run run : List.of(run(command), runAtNameServer(command))) {
+            assertThat(run.exitCode()).as(run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            run.assertErrContains("broker-group forget g3");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster status", "topic list", "group list"})
+    void overviewNamesTheMissingBrokerGroup(String command) {
+        Run run = runAtNameServer(command);
+
+        assertThat(run.exitCode()).as(run.err()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(run.out() + run.err()).contains("broker-group forget g3");
+    }
+
+    private Run runAtNameServer(String command) {
+        return Run.of(command + " -e " + nameServerAddress(), "--secret-file=" + secretFile);
     }
 
     @Test
-    void forcedUnpinNeedsEveryPart() throws IOException {
-        assertRejected("topic alter partial --unpin --force", "broker group g3");
+    void javaAdminDeletesNoTopicThatTheMissingBrokerGroupMayHost() {
+        try (var client = TestClusters.clientBuilder(nameServerAddress())
+                .accessKey("operator", "never-checked-by-a-broker")
+                .build()) {
+            assertThatThrownBy(() -> client.admin().deleteTopic("split"))
+                    .hasMessageContaining("broker group g3 is down");
+        }
+    }
+
+    @Test
+    void fileChangesNothing() throws IOException {
+        assertFailsWithoutEffect(prune("local: {retention: 7d}"), CliExitCodes.NOT_REACHABLE, "broker-group forget g3");
+    }
+
+    @Test
+    void forcedUnpinNeedsEveryPart() {
+        assertRejected("topic alter partial --unpin --force --broker-group g1", "broker group g3");
     }
 
     @ParameterizedTest
@@ -84,37 +129,29 @@ final class TopicDryRunOutageTest extends GrowingCluster {
                 "keyed --queues 4",
                 "keyed --reset-queue-list"
             })
-    void changeThatAllHostsMustShareNeedsTheMissingHost(String change) throws IOException {
-        assertRejected("topic alter " + change, "broker-group forget g3");
+    void changeThatAllHostsMustShareNeedsTheMissingHost(String change) {
+        String remedy = "broker-group forget g3";
+        assertFailsWithoutEffect("topic alter " + change, CliExitCodes.NOT_REACHABLE, remedy);
+        assertRejected("topic alter " + change + " --broker-group g1", remedy);
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "split: {pin: true}",
-                "split: {ordered: true}",
-                "plain: {pin: true}",
-                "plain: {type: fifo}",
-                "plain: {type: priority}",
-                "plain: {ordered: true}"
-            })
-    void fileThatContradictsACopyOfTheMissingHostChangesNothing(String topic) throws IOException {
-        assertRejected(apply("local: {retention: 7d}, " + topic), "broker-group forget g3");
+    @ValueSource(strings = {"--type fifo", "--type priority --queues 2", "--ordered"})
+    void topicThatContradictsACopyOfTheMissingHostIsNotCreated(String options) {
+        assertFails(CliExitCodes.REJECTED, "topic create plain " + options, "broker-group forget g3");
     }
 
     @Test
     void changesThatTheMissingHostCanCopyOrIgnoreSucceed() {
-        runOk("g1", "topic alter keyed --ttl 1h --ordered --yes");
-        runOk("g1", "topic alter split --queues +1 --yes");
+        runOk("g1", "topic alter keyed --ttl 1h --yes");
+        runOk("g1", "topic alter split --queues +1 --yes --broker-group g1");
+        runOk("g1", "topic create added --type fifo");
     }
 
     @Test
-    void fileThatReplacesAFifoTopicWarnsInBothRuns() throws IOException {
-        String command = apply("ledger: {type: fifo, pin: true}");
-        String warning = "warning: topic ledger was last hosted on broker group g3";
-
-        runOk("g1", command + " --dry-run").assertErrContains(warning);
-        assertThat(runOk("g1", command + " --yes").err()).containsOnlyOnce(warning);
+    void operatorReplacesAFifoTopicWithAWarning() {
+        runOk("g1", "topic create ledger --type fifo")
+                .assertErrContains("warning: topic ledger was last hosted on broker group g3");
     }
 
     @ParameterizedTest
@@ -134,16 +171,16 @@ final class TopicDryRunOutageTest extends GrowingCluster {
 
     @Test
     @Order(Order.DEFAULT + 1)
-    void topicWithoutAPartInTheMissingBrokerGroupIsPruned() throws IOException {
-        String command = prune("local: {}, spread: {}, partial: {}");
+    void forgottenBrokerGroupIsNoLongerNeeded() {
+        runAtNameServer("broker-group forget g3 --yes").assertSucceeded().assertErrContains("--reset-queue-list");
+        runAtNameServer("export").assertSucceeded().assertOutContains("local");
 
-        runOk("g1", command + " --dry-run").assertOutContains("- topic reachable");
-        runOk("g1", command + " --yes");
+        awaitCommand().untilAsserted(() -> assertThat(replicaCounts()).containsExactly("1", "1"));
     }
 
     @Test
     @Order(Order.DEFAULT + 2)
-    void brokerGroupThatIsHandedOverRejectsDryRuns() throws IOException {
+    void brokerGroupThatIsHandedOverRejectsDryRuns() {
         runOk("g1", "backup enable --broker-group g1");
         awaitCommand().untilAsserted(() -> runOk("g1", "backup hand-over --yes --broker-group g1"));
 
@@ -152,20 +189,28 @@ final class TopicDryRunOutageTest extends GrowingCluster {
     }
 
     private String prune(String topics) throws IOException {
-        return apply(topics) + " --prune";
-    }
-
-    private String apply(String topics) throws IOException {
         Path file = Files.writeString(directory.resolve("topics.yaml"), "{topics: {" + topics + "}}\n...\n");
-        return "apply --file " + file;
+        return "apply --prune --file " + file;
     }
 
-    private void assertRejected(String command, String reason) throws IOException {
-        JsonNode before = runForJson("export");
+    private void assertRejected(String command, String reason) {
+        assertFailsWithoutEffect(command, CliExitCodes.REJECTED, reason);
+    }
 
-        run(command + " --dry-run").assertFailed(CliExitCodes.REJECTED, reason);
-        run(command + " --yes").assertFailed(CliExitCodes.REJECTED, reason);
+    private void assertFailsWithoutEffect(String command, int exitCode, String reason) {
+        List<TopicView> before = storedTopics();
 
-        assertThat(runForJson("export")).isEqualTo(before);
+        for (Run run : List.of(run(command + " --dry-run"), run(command + " --yes"))) {
+            assertThat(run.exitCode()).as(run.err()).isEqualTo(exitCode);
+            run.assertErrContains(reason);
+        }
+
+        assertThat(storedTopics()).isEqualTo(before);
+    }
+
+    private List<TopicView> storedTopics() {
+        return brokers.values().stream()
+                .flatMap(broker -> BrokerInternals.stateOf(broker).topics().all().stream())
+                .toList();
     }
 }

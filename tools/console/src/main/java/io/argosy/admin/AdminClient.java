@@ -136,12 +136,23 @@ public final class AdminClient implements AutoCloseable {
         return groups(List.of(name)).get(0);
     }
 
-    /** Returns the only broker group in the list. If there are several, fails and asks for {@code --broker-group}. */
-    public static Group requireSingleGroup(List<Group> groups) {
+    /** Returns the only broker group in the list that can be chosen. If there are several, fails and asks for {@code --broker-group}. */
+    public static Group requireSingleGroup(List<Group> candidates) {
+        List<Group> groups = withoutAbsent(candidates);
         CommandFailure.throwUsageErrorIf(
                 groups.size() > 1,
                 "there are several broker groups, choose one with --broker-group: " + formatGroupNames(groups));
         return groups.get(0);
+    }
+
+    /** Omits the {@linkplain KnownOutages#isAbsent absent} broker groups. Fails if that leaves none. */
+    public static List<Group> withoutAbsent(List<Group> groups) {
+        List<Group> listed =
+                groups.stream().filter(group -> !KnownOutages.isAbsent(group)).toList();
+        if (listed.isEmpty()) {
+            throw CommandFailure.unreachable(KnownOutages.absenceText(groups.get(0)));
+        }
+        return listed;
     }
 
     private static Group groupNamed(List<Group> groups, String name) {
@@ -323,6 +334,9 @@ public final class AdminClient implements AutoCloseable {
     }
 
     private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+        if (KnownOutages.isAbsent(group)) {
+            throw CommandFailure.unreachable(KnownOutages.absenceText(group));
+        }
         List<Replica> order = new ArrayList<>(group.replicas());
         order.removeIf(replica -> transport.address(replica).isEmpty());
         Set<Replica> skipped = isDown(group) ? replicasToSkip(order) : Set.of();

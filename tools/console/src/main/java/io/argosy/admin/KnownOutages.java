@@ -26,6 +26,18 @@ public final class KnownOutages {
         return group.outage() != Outage.NONE;
     }
 
+    /** Returns whether only the other broker groups still know of this one, so that it has no address to try. */
+    public static boolean isAbsent(Group group) {
+        return group.replicas().isEmpty();
+    }
+
+    /** Explains an {@linkplain #isAbsent absent} broker group to an operator. */
+    public static String absenceText(Group group) {
+        return "broker group " + group.name()
+                + " is down, and no name server lists its replicas. Start it. Only if its data is"
+                + " permanently lost, run 'argosy broker-group forget " + group.name() + "'";
+    }
+
     /** Closed connections show at once that the processes have stopped, also at an older name server. */
     private static Outage outageOf(Group group) {
         return group.replicas().stream().noneMatch(Replica::connected) ? Outage.UNRESPONSIVE : group.outage();

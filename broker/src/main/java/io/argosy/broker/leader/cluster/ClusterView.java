@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** An immutable view of the other broker groups. */
 public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
@@ -58,14 +57,6 @@ public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
             }
         }
         return true;
-    }
-
-    /** Returns whether the named peer's last report had the topic, other than as a pinned, FIFO or compacted one. */
-    boolean sharesTopic(String peerName, String topic) {
-        return peers.stream()
-                .filter(peer -> peer.listing.name().equals(peerName))
-                .flatMap(peer -> Stream.ofNullable(peer.topics.get(topic)))
-                .anyMatch(copy -> !copy.pinned() && !(copy.immovable() && copy.excludesAutomaticMap()));
     }
 
     /** Returns whether all peers have reported no copy of a pinned topic. A part does not count, because its owner deletes it. */

@@ -11,9 +11,11 @@ import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -80,6 +82,15 @@ public final class Members {
         CompletableFuture<List<Member>> members = new CompletableFuture<>();
         nameServers().refresh(() -> members.complete(list()));
         return members;
+    }
+
+    /** Asks a name server if any of the names is unknown. Another broker group may have chosen them, and can learn of a new one first. */
+    CompletableFuture<List<Member>> lookUp(List<String> names) {
+        List<Member> known = list();
+        Set<String> unknown = new HashSet<>(names);
+        unknown.remove(dependencies.ownGroup().get().name());
+        known.forEach(member -> unknown.remove(member.name()));
+        return unknown.isEmpty() ? CompletableFuture.completedFuture(known) : refresh();
     }
 
     /** A survey finds the leader while the name servers are down, but they notice a stopped replica sooner. */

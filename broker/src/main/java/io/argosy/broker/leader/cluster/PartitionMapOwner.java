@@ -10,7 +10,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
 import io.argosy.broker.leader.cluster.ClusterView.Peer;
-import io.argosy.broker.leader.cluster.Members.Member;
 import io.argosy.broker.leader.cluster.PartError.Kind;
 import io.argosy.broker.leader.cluster.PartHost.Response;
 import io.argosy.broker.state.command.ChangePart.Action;
@@ -31,12 +30,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -92,18 +89,10 @@ public final class PartitionMapOwner {
     /** Creates a pinned topic, whose partitions take the broker groups in turn. Returns a future of the owner's part. */
     public CompletableFuture<TopicView> create(
             String user, CreateTopic topic, List<String> groups, List<Subscriber> readers) {
-        return retryIfOvertaken(() -> lookUpUnknown(groups)
+        return retryIfOvertaken(() -> cluster.members()
+                .lookUp(groups)
                 .thenCompose(known -> reconciler.survey(topic.name(), topic.settings()))
                 .thenCompose(round -> createIn(round, user, topic, groups, readers)));
-    }
-
-    /** Another broker group may have chosen them, and it can learn of a new one before this one does. */
-    private CompletableFuture<List<Member>> lookUpUnknown(List<String> groups) {
-        List<Member> known = cluster.members().list();
-        Set<String> unknown = new HashSet<>(groups);
-        unknown.remove(broker.ownGroup().get().name());
-        known.forEach(member -> unknown.remove(member.name()));
-        return unknown.isEmpty() ? completedFuture(known) : cluster.members().refresh();
     }
 
     private CompletableFuture<TopicView> createIn(
@@ -159,7 +148,7 @@ public final class PartitionMapOwner {
 
     /** Permits more broker groups for a pinned topic, and adds partitions up to {@code count}, unless that is 0. */
     public CompletableFuture<Void> grow(String user, TopicView pinned, int count, List<String> groups) {
-        return changeReconciled(pinned, (topic, round) -> {
+        return changeReconciled(pinned, groups, (topic, round) -> {
             PartitionMap map = planGrowth(round, topic, count, groups);
             var admitted =
                     round.readersOf(topic).thenCompose(readers -> round.admit(user, map, topic.topicId(), readers));
@@ -175,15 +164,17 @@ public final class PartitionMapOwner {
     /** Makes a dry run of {@link #grow}. See {@link PartRound#check} for the user. */
     public CompletableFuture<Void> checkGrowth(
             Optional<String> user, TopicView pinned, int count, List<String> groups) {
-        return changeReconciled(pinned, (topic, round) -> {
+        return changeReconciled(pinned, groups, (topic, round) -> {
             PartitionMap map = planGrowth(round, topic, count, groups);
             return round.readersOf(topic).thenCompose(readers -> round.check(user, map, topic.topicId(), readers));
         });
     }
 
     private CompletableFuture<Void> changeReconciled(
-            TopicView pinned, BiFunction<TopicView, PartRound, CompletableFuture<Void>> decide) {
-        return retryIfOvertaken(() -> reconciler.reconcile(pinned.topicId(), Map.of()))
+            TopicView pinned, List<String> groups, BiFunction<TopicView, PartRound, CompletableFuture<Void>> decide) {
+        return cluster.members()
+                .lookUp(groups)
+                .thenCompose(known -> retryIfOvertaken(() -> reconciler.reconcile(pinned.topicId(), Map.of())))
                 .thenCompose(settled -> change(pinned, decide))
                 .thenCompose(done -> finish(pinned.topicId(), Map.of()));
     }
@@ -333,8 +324,12 @@ public final class PartitionMapOwner {
     }
 
     private static void requireOwner(TopicView topic, PartRound round) {
-        if (!round.mapOf(topic).owner().equals(round.own())) {
-            throw new PartError(Kind.REJECTED, PartTable.ownerText(topic));
+        String owner = round.mapOf(topic).owner();
+        if (!owner.equals(round.own())) {
+            String remedy = round.peer(owner).isPresent()
+                    ? ""
+                    : ", which was forgotten. Start a new broker group of that name, or give up its partitions with 'argosy topic alter --unpin'";
+            throw new PartError(Kind.REJECTED, PartTable.ownerText(topic) + remedy);
         }
     }
 

@@ -12,10 +12,10 @@ import java.util.function.UnaryOperator;
  * A topic in the other broker groups, as one survey found it.
  *
  * @param reports the responses by broker group
- * @param unreachable the broker groups that did not respond, other than {@linkplain Members.Member#isAbsent absent} ones
+ * @param unreachable the broker groups that did not respond, except the absent ones whose last report lacks the topic
  * @param routes the topic's queues according to a name server, which also remembers unreachable broker groups
  * @param immovableHost the broker group that last had it as a FIFO, ordered, compacted or pinned topic
- * @param absentCopies the absent broker groups whose last report had a copy that other hosts can share
+ * @param absent those of {@code unreachable} that are {@linkplain Members.Member#isAbsent absent}, and so have no routes
  */
 public record TopicCopies(
         String ownGroup,
@@ -23,7 +23,7 @@ public record TopicCopies(
         List<String> unreachable,
         List<TopicQueues> routes,
         Optional<String> immovableHost,
-        List<String> absentCopies) {
+        List<String> absent) {
 
     /** Returns the value for a broker group that knows no other. */
     public static TopicCopies none(String ownGroup) {
@@ -36,16 +36,30 @@ public record TopicCopies(
         return copies;
     }
 
-    /** Returns the {@link #immovableHost} if it was not even asked. */
+    /** Returns the {@link #immovableHost} if it is absent. */
     public Optional<String> absentHost() {
-        return immovableHost.filter(host -> !reports.containsKey(host) && !unreachable.contains(host));
+        return immovableHost.filter(absent::contains);
+    }
+
+    /** Returns the copies as they would be if the {@link #absentHost} had been forgotten. */
+    public TopicCopies withoutAbsentHost() {
+        String host = absentHost().orElse(null);
+        if (host == null) {
+            return this;
+        }
+        return new TopicCopies(
+                ownGroup, reports, without(host, unreachable), routes, Optional.empty(), without(host, absent));
+    }
+
+    private static List<String> without(String omitted, List<String> groups) {
+        return groups.stream().filter(group -> !group.equals(omitted)).toList();
     }
 
     /** Returns the copies as they will be after an earlier step. */
     public TopicCopies after(UnaryOperator<TopicCopy> step) {
         SortedMap<String, TopicReport> changed = new TreeMap<>(reports);
-        changed.replaceAll((host, report) ->
-                new TopicReport(report.copy().map(step), report.claims(), report.reasonNotToSpread()));
-        return new TopicCopies(ownGroup, changed, unreachable, routes, immovableHost, absentCopies);
+        changed.replaceAll((host, report) -> new TopicReport(
+                report.copy().map(step), report.claims(), report.reasonNotToSpread(), report.hasHadMessages()));
+        return new TopicCopies(ownGroup, changed, unreachable, routes, immovableHost, absent);
     }
 }

@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -24,8 +26,19 @@ public final class TopicSurveyor {
      *
      * @param claims the copies that the changes in progress would produce
      * @param reasonNotToSpread names the unread records that a second host would hide from Kafka consumers
+     * @param hasHadMessages whether the copy has ever stored a message
      */
-    public record TopicReport(Optional<TopicCopy> copy, List<TopicCopy> claims, Optional<String> reasonNotToSpread) {}
+    public record TopicReport(
+            Optional<TopicCopy> copy,
+            List<TopicCopy> claims,
+            Optional<String> reasonNotToSpread,
+            boolean hasHadMessages) {
+
+        /** Creates a report without facts about the topic's messages. */
+        public TopicReport(Optional<TopicCopy> copy, List<TopicCopy> claims) {
+            this(copy, claims, Optional.empty(), false);
+        }
+    }
 
     /** A change in progress. Release it once it has been applied or rejected. */
     public final class Claim {
@@ -101,17 +114,26 @@ public final class TopicSurveyor {
 
     private TopicCopies copiesOf(
             String topic, List<Member> others, SortedMap<String, TopicReport> reports, Optional<String> immovableHost) {
-        List<String> unreachable = others.stream()
-                .filter(member -> !member.isAbsent() && !reports.containsKey(member.name()))
-                .map(Member::name)
-                .toList();
-        List<String> absentCopies = others.stream()
-                .filter(member -> member.isAbsent() && members.view().sharesTopic(member.name(), topic))
-                .map(Member::name)
-                .toList();
-        String own = broker.ownGroup().get().name();
+        // Below feature level 23, the host of an immovable topic need not be a member.
+        Set<String> absent = new TreeSet<>(immovableHost.stream().toList());
+        Set<String> unreachable = new TreeSet<>();
+        for (Member member : others) {
+            if (!member.isAbsent()) {
+                absent.remove(member.name());
+                unreachable.add(member.name());
+            } else if (members.view().mayHost(member.name(), topic)) {
+                absent.add(member.name());
+            }
+        }
+        unreachable.removeAll(reports.keySet());
+        unreachable.addAll(absent);
         return new TopicCopies(
-                own, reports, unreachable, members.nameServers().placements(topic), immovableHost, absentCopies);
+                broker.ownGroup().get().name(),
+                reports,
+                List.copyOf(unreachable),
+                members.nameServers().placements(topic),
+                immovableHost,
+                List.copyOf(absent));
     }
 
     /** Responds to another leader. The future fails unless this replica is the leader. */
@@ -123,7 +145,7 @@ public final class TopicSurveyor {
                 .toList();
         return broker.localLeader()
                 .confirm()
-                .thenApply(confirmed -> new TopicReport(
-                        broker.state().topics().topic(topic).map(TopicCopy::of), claimed, Optional.empty()));
+                .thenApply(confirmed ->
+                        new TopicReport(broker.state().topics().topic(topic).map(TopicCopy::of), claimed));
     }
 }

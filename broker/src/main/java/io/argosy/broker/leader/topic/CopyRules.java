@@ -34,13 +34,15 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     void admit(TopicCopy wanted) {
         requireNoConflictingClaim(wanted);
         for (var other : others.byHost().entrySet()) {
-            Optional<String> reason = conflict(wanted, other.getValue()).or(this::reasonNotToBecomeSecondHost);
+            Optional<String> reason = conflict(wanted, other.getValue()).or(this::reasonNotToBecomeHost);
             if (reason.isPresent()) {
                 throw conflictWith(other.getKey(), reason.get());
             }
         }
         if (mayConflictWithUnreachableCopy(wanted)) {
             requireReachable(others.unreachable());
+        } else if (!wanted.isPlain()) {
+            requireReachable(others.absent());
         }
     }
 
@@ -59,31 +61,9 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 .toList());
     }
 
-    void requireNoAbsentHost() {
-        requireReachable(others.absentHost().stream().toList());
-    }
-
-    /** Requires that the copy of an absent host still fits the others when that host returns. */
-    void requireAbsentHostsCanMiss(TopicChange change) {
-        if (ResourceNames.creatableBySend(name) && needsAllHosts(change)) {
-            requireReachable(others.absentCopies());
-        }
-    }
-
-    private boolean needsAllHosts(TopicChange change) {
-        if (change instanceof TopicChange.Alter alteration) {
-            return local.filter(alteration::needsAllHosts).isPresent();
-        }
-        // A running host shows which copies fit, and an operator may replace an immovable topic.
-        if (local.isPresent()
-                || !others.byHost().isEmpty()
-                || others.immovableHost().isPresent()) {
-            return false;
-        }
-        if (change instanceof TopicChange.Create creation) {
-            return !creation.copy().isPlain();
-        }
-        return change instanceof TopicChange.Restore restore && !restore.copy().isPlain();
+    /** Requires that no absent broker group may host the topic. A tool notices the other outages itself. */
+    void requireNoAbsentCopy() {
+        requireReachable(others.absent());
     }
 
     /** Returns the steps that give all hosts the wanted type. A host with a compatible change in progress needs none. */
@@ -107,9 +87,6 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     List<Step> deleteCopies(TopicChange.Delete deletion) {
         requireNoConflictingClaim(TopicChange.Delete.CLAIM);
         if (deletion.needsAllGroups() || !others.routes().isEmpty()) {
-            if (local.isEmpty()) {
-                requireNoAbsentHost();
-            }
             requireReachable(others.unreachable());
         }
         if (!deletion.allCopies()) {
@@ -163,8 +140,21 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 : Optional.of("topic " + name + " is of type " + typeOf(other) + ", not " + typeOf(wanted));
     }
 
-    private Optional<String> reasonNotToBecomeSecondHost() {
-        if (others.byHost().size() != 1 || local.isPresent() || !ResourceNames.creatableBySend(name)) {
+    /** Tools create an ordered topic host by host, so it gains hosts until its first message. */
+    private Optional<String> reasonNotToBecomeHost() {
+        if (local.isPresent() || !ResourceNames.creatableBySend(name)) {
+            return Optional.empty();
+        }
+        for (TopicReport report : others.reports().values()) {
+            if (report.hasHadMessages()
+                    && report.copy()
+                            .filter(copy ->
+                                    copy.ordered() && copy.partitionMap().isEmpty())
+                            .isPresent()) {
+                return Optional.of(OrderedTopics.fixedHostsText(name));
+            }
+        }
+        if (others.byHost().size() != 1) {
             return Optional.empty();
         }
         return others.reports().values().stream()

@@ -94,13 +94,12 @@ public sealed interface TopicChange {
             return pins() || startsCompaction(topic) || !CopyRules.haveSameType(copy(topic), TopicCopy.of(topic));
         }
 
-        /** Returns whether a host that misses the change would contradict the others, or move keys when it returns. */
-        boolean needsAllHosts(TopicView topic) {
-            boolean movesKeys = topic.isOrdered()
+        /** Returns whether a host that misses the change would move keys when it returns. */
+        boolean movesKeys(TopicView topic) {
+            return topic.isOrdered()
                     ? copy(topic).queueCount() > topic.queueCount()
                             || settings.queueList().isPresent()
                     : TopicCopy.of(settings).ordered();
-            return movesKeys || changesHostRules(topic);
         }
 
         @Override

@@ -54,9 +54,7 @@ public final class TopicRules {
     public static TopicPlan plan(TopicChange change, Optional<TopicView> local, TopicCopies others, HostLimits limits) {
         var rules = new TopicRules(change.name(), local, others, limits);
         try {
-            Accepted plan = rules.decide(change);
-            rules.copyRules().requireAbsentHostsCanMiss(change);
-            return plan;
+            return rules.decide(change);
         } catch (Rejection rejection) {
             return rejection.plan;
         }
@@ -93,11 +91,9 @@ public final class TopicRules {
         TopicCopy copy = change.copy();
         if (change.source() == Source.AUTOMATIC) {
             copyRules().requireUnusedName();
-        } else {
-            copyRules().admit(copy);
-        }
-        if (change.source() == Source.BROADCAST && local.isEmpty()) {
-            copyRules().requireNoAbsentHost();
+        } else if (change.source() == Source.SPREAD || local.isEmpty()) {
+            TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
+            new CopyRules(name, local, rivals).admit(copy);
         }
         throwIfPresent(INVALID, ResourceNames.topicNameError(name));
         if (change.source() == Source.SPREAD) {
@@ -149,6 +145,9 @@ public final class TopicRules {
         TopicView topic = local.orElseThrow(() -> new Rejection(NOT_FOUND, noSuchTopicText(name)));
 
         boolean hasMapAfterwards = planPlacement(change, topic);
+        if (change.movesKeys(topic)) {
+            copyRules().requireNoAbsentCopy();
+        }
         if (hasMapAfterwards) {
             // The map includes the pin.
             settings = settings.withPinned(Optional.empty());

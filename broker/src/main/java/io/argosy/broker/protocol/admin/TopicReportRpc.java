@@ -13,6 +13,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.route.PartitionMap;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** Both ends of the call with which leaders ask each other about a topic: {@code DescribeTopic} with its plans. */
 final class TopicReportRpc {
@@ -39,6 +40,8 @@ final class TopicReportRpc {
             report.claims().forEach(claim -> response.addPlans(encode(name, claim)));
             broker.topics().topic(name).ifPresent(topic -> {
                 response.setTopic(AdminResponses.toProto(topic, 0));
+                response.setHasHadMessages(IntStream.range(0, topic.queueCount())
+                        .anyMatch(queue -> broker.state().queues().maxOffset(topic.topicId(), queue) > 0));
                 new UnreadKafkaRecords(broker, topic, call.caller())
                         .reasonNotToSpread()
                         .ifPresent(response::setReasonNotToSpread);
@@ -56,7 +59,8 @@ final class TopicReportRpc {
         return new TopicReport(
                 response.hasTopic() ? Optional.of(decode(response.getTopic())) : Optional.empty(),
                 response.getPlansList().stream().map(TopicReportRpc::decode).toList(),
-                unread.isEmpty() ? Optional.empty() : Optional.of(unread));
+                unread.isEmpty() ? Optional.empty() : Optional.of(unread),
+                response.getHasHadMessages());
     }
 
     private static TopicCopy decode(TopicInfo topic) {

@@ -1,9 +1,12 @@
 package io.argosy.broker.protocol.registration;
 
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.proto.v1.GroupOutage;
 import io.argosy.wire.route.RouteSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -12,7 +15,14 @@ import java.util.stream.Stream;
  *
  * @param localRoutes the routes of this broker group
  */
-public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remoteRoutes) implements RouteSource {
+public record ClusterRoutes(
+        RouteSource localRoutes, BrokerGroupRouteCache remoteRoutes, Supplier<BrokerGroupDirectory> directory)
+        implements RouteSource {
+
+    @Override
+    public List<String> memberNames() {
+        return directory.get().members().stream().map(Listing::name).toList();
+    }
 
     @Override
     public List<BrokerGroup> allBrokerGroups() {

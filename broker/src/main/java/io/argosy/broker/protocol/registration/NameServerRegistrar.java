@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.registration;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicCatalog.Change;
 import io.argosy.proto.v1.AutoCreate;
@@ -49,7 +49,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     private final GroupNameTenureTracker groupNameTenureTracker;
     private List<ReplicaAddress> sentReplicas = List.of();
     private List<GroupRetries> sentRetryPolicies = List.of();
-    private List<ByteString> sentForgottenGroups = List.of();
+    private BrokerGroupDirectory sentDirectory = BrokerGroupDirectory.EMPTY;
     private boolean registering;
     private volatile boolean registrationEverAccepted;
     private final ScheduledThreadPoolExecutor thread;
@@ -288,9 +288,8 @@ public final class NameServerRegistrar implements AutoCloseable {
         Optional<ReportedRaftState> now = raftState.get();
         registering = now.isPresent();
         if (now.isPresent()) {
-            if (replicasOrRetryPoliciesChanged()
-                    || !now.get().forgottenGroupUuids().equals(sentForgottenGroups)) {
-                sentForgottenGroups = now.get().forgottenGroupUuids();
+            if (replicasOrRetryPoliciesChanged() || !now.get().directory().equals(sentDirectory)) {
+                sentDirectory = now.get().directory();
                 sentReplicas = replicas.get();
                 sentRetryPolicies = groupRetryPolicies.get();
                 links.forEach(NameServerLink::requestFullUpdate);
@@ -335,6 +334,7 @@ public final class NameServerRegistrar implements AutoCloseable {
                                 .setGone(topics.brokerGroupStage() == BrokerGroupStage.GONE)
                                 .setReplacedGroupUuid(now.replacedGroupUuid())
                                 .addAllForgottenGroupUuids(now.forgottenGroupUuids())
+                                .addAllMembers(now.members())
                                 .setNamespaces(namespaces.get())
                                 .addAllRetries(groupRetryPolicies.get())
                                 .setAutoCreate(AutoCreate.newBuilder()

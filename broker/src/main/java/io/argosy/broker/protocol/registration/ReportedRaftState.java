@@ -1,6 +1,9 @@
 package io.argosy.broker.protocol.registration;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
+import io.argosy.proto.v1.ClusterMember;
 import io.argosy.proto.v1.GroupFence;
 import io.argosy.wire.route.DescribeClusterService;
 import java.util.List;
@@ -12,7 +15,7 @@ import java.util.UUID;
  * @param recoveryEpoch the number of forced recoveries of the broker group
  * @param leaderId the leader of the term, which can be this replica; 0 if none is known
  * @param replacedGroupUuid the broker group whose backup this one has taken over; otherwise empty
- * @param forgottenGroupUuids the broker groups that were removed from the directory
+ * @param directory the members of the cluster, and the broker groups that were removed from it
  */
 public record ReportedRaftState(
         String groupName,
@@ -21,7 +24,23 @@ public record ReportedRaftState(
         long term,
         int leaderId,
         ByteString replacedGroupUuid,
-        List<ByteString> forgottenGroupUuids) {
+        BrokerGroupDirectory directory) {
+
+    List<ByteString> forgottenGroupUuids() {
+        return directory.listings().stream()
+                .filter(Listing::removed)
+                .map(listing -> DescribeClusterService.uuidToBytes(listing.uuid()))
+                .toList();
+    }
+
+    List<ClusterMember> members() {
+        return directory.members().stream()
+                .map(listing -> ClusterMember.newBuilder()
+                        .setGroupName(listing.name())
+                        .setGroupUuid(DescribeClusterService.uuidToBytes(listing.uuid()))
+                        .build())
+                .toList();
+    }
 
     GroupFence toGroupFence(int self) {
         return GroupFence.newBuilder()

@@ -64,6 +64,11 @@ public record BrokerGroupDirectory(List<Listing> listings) {
         return merge(new BrokerGroupDirectory(List.of(listing)));
     }
 
+    /** Returns the listings that are not removed. */
+    public List<Listing> members() {
+        return listings.stream().filter(listing -> !listing.removed()).toList();
+    }
+
     public Optional<Listing> find(UUID uuid) {
         return listings.stream().filter(listing -> listing.uuid.equals(uuid)).findFirst();
     }

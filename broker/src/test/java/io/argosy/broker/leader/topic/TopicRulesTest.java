@@ -15,9 +15,12 @@ import io.argosy.broker.leader.topic.TopicPlan.Rejected;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.KafkaSettings;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.wire.topic.TopicSetting;
+import io.argosy.wire.topic.TopicValues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +40,7 @@ class TopicRulesTest {
 
     @Test
     void unreachableBrokerGroupBlocksOnlyATopicThatNeedsOneHost() {
-        TopicCopies others = withoutResponse(List.of("g2"), Optional.empty());
+        TopicCopies others = withoutResponse("g2");
 
         assertThat(plan(creation(TopicType.NORMAL, Source.OPERATOR), others)).isInstanceOf(Accepted.class);
         assertRejected(plan(creation(TopicType.FIFO, Source.OPERATOR), others), Cause.TEMPORARY, "forget g2");
@@ -46,20 +49,21 @@ class TopicRulesTest {
 
     @Test
     void onlyAnOperatorReplacesTheTopicOfAnAbsentHost() {
-        TopicCopies others = withoutResponse(List.of(), Optional.of("g2"));
+        TopicCopies others = withAbsentHost("g2");
 
         assertThat(accepted(creation(TopicType.FIFO, Source.OPERATOR), others).warning())
                 .hasValueSatisfying(text -> assertThat(text).contains("broker group g2"));
         assertRejected(plan(creation(TopicType.FIFO, Source.BROADCAST), others), Cause.TEMPORARY, "g2");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "g2");
+        assertRejected(plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2)), others), Cause.TEMPORARY, "g2");
     }
 
     @ParameterizedTest
     @EnumSource(TopicType.class)
     void absentCopyPermitsOnlyChangesThatStillFitIt(TopicType type) {
-        var others = new TopicCopies("g1", new TreeMap<>(), List.of(), List.of(), Optional.empty(), List.of("g2"));
+        var others = new TopicCopies("g1", new TreeMap<>(), List.of("g2"), List.of(), Optional.empty(), List.of("g2"));
         List<TopicPlan> plans = new ArrayList<>();
-        for (Source source : List.of(Source.OPERATOR, Source.BROADCAST, Source.AUTOMATIC)) {
+        for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
         }
         plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2)), others));
@@ -76,7 +80,7 @@ class TopicRulesTest {
     @Test
     void broadcastForAnExistingCopyDoesNotNeedAnAbsentHost() {
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
-        TopicCopies others = withoutResponse(List.of(), Optional.of("g2"));
+        TopicCopies others = withAbsentHost("g2");
 
         assertThat(plan(creation(TopicType.NORMAL, Source.BROADCAST), others)).isInstanceOf(Accepted.class);
     }
@@ -88,6 +92,21 @@ class TopicRulesTest {
         assertThat(plan(creation(TopicType.NORMAL, Source.OPERATOR), others)).isInstanceOf(Accepted.class);
         assertRejected(plan(creation(TopicType.FIFO, Source.OPERATOR), others), Cause.TEMPORARY, "try again");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "try again");
+    }
+
+    @Test
+    void orderedTopicGainsHostsOnlyUntilItsFirstMessage() {
+        var ordered = TopicSettings.of(TopicValues.NONE.with(TopicSetting.ORDERED, 1), KafkaSettings.NONE, 2);
+        var creation = new Create(TOPIC, ordered, Source.BROADCAST, List.of());
+        Optional<TopicCopy> copy = Optional.of(TopicCopy.of(ordered));
+        var used = new TreeMap<>(
+                Map.of("g2", new TopicReport(copy, List.of(), Optional.empty(), /* hasHadMessages= */ true)));
+
+        assertThat(plan(creation, reportedBySecond(copy, List.of()))).isInstanceOf(Accepted.class);
+        assertRejected(
+                plan(creation, new TopicCopies("g1", used, List.of(), List.of(), Optional.empty(), List.of())),
+                Cause.PRECONDITION,
+                "would move keys");
     }
 
     @Test
@@ -166,11 +185,15 @@ class TopicRulesTest {
     }
 
     private static TopicCopies reportedBySecond(Optional<TopicCopy> copy, List<TopicCopy> claims) {
-        var reports = new TreeMap<>(Map.of("g2", new TopicReport(copy, claims, Optional.empty())));
+        var reports = new TreeMap<>(Map.of("g2", new TopicReport(copy, claims)));
         return new TopicCopies("g1", reports, List.of(), List.of(), Optional.empty(), List.of());
     }
 
-    private static TopicCopies withoutResponse(List<String> unreachable, Optional<String> immovableHost) {
-        return new TopicCopies("g1", new TreeMap<>(), unreachable, List.of(), immovableHost, List.of());
+    private static TopicCopies withoutResponse(String group) {
+        return new TopicCopies("g1", new TreeMap<>(), List.of(group), List.of(), Optional.empty(), List.of());
+    }
+
+    private static TopicCopies withAbsentHost(String host) {
+        return new TopicCopies("g1", new TreeMap<>(), List.of(host), List.of(), Optional.of(host), List.of(host));
     }
 }

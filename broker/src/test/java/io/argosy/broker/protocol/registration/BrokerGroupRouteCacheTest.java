@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.broker.leader.access.ClientNamespaces;
 import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.namesrv.registration.RoutesService;
 import io.argosy.namesrv.route.RegistrationFencingToken;
 import io.argosy.namesrv.route.ReplicaRegistration;
@@ -314,6 +315,21 @@ final class BrokerGroupRouteCacheTest {
 
     /** During an election a replica knows of no other one. */
     @Test
+    void onlyARespondingNameServerConfirmsAnOutage() throws Exception {
+        assertThat(routeCache.confirmsOutageOf("g1")).isFalse();
+
+        connectToNameServer();
+        RouteTable.RegistrationSession session = register("g1", 1, true);
+        topicCreationError("t");
+        assertThat(routeCache.confirmsOutageOf("g1")).isFalse();
+        assertThat(routeCache.confirmsOutageOf("unregistered")).isTrue();
+
+        session.onStreamClosed();
+        topicCreationError("t");
+        assertThat(routeCache.confirmsOutageOf("g1")).isTrue();
+    }
+
+    @Test
     void leaderlessLocalGroupIsDeadOnlyIfTheNameServerReportsItDead() throws Exception {
         BrokerGroup alone = new BrokerGroup("g2", Optional.empty(), 3, Optional.empty(), List.of(), Optional.empty());
         ClusterRoutes routes = new ClusterRoutes(
@@ -328,7 +344,8 @@ final class BrokerGroupRouteCacheTest {
                         return List.of(new TopicQueues(alone, 1, List.of()));
                     }
                 },
-                routeCache);
+                routeCache,
+                () -> BrokerGroupDirectory.EMPTY);
         assertThat(routes.queuesPerBrokerGroup("t").get(0).group().available()).isTrue();
 
         connectToNameServer();

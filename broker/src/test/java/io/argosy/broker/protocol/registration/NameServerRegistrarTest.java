@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.namesrv.registration.RegistrationService;
@@ -67,7 +68,7 @@ final class NameServerRegistrarTest {
     private final FakeTopics topics = new FakeTopics();
     private final AtomicReference<List<GroupRetries>> groupRetryPolicies = new AtomicReference<>(List.of());
     private final AtomicReference<Optional<ReportedRaftState>> raftState = new AtomicReference<>(
-            Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, 1, ByteString.EMPTY, List.of())));
+            Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, 1, ByteString.EMPTY, BrokerGroupDirectory.EMPTY)));
     private Duration heartbeatInterval = Duration.ofMillis(50);
 
     @AfterEach
@@ -107,7 +108,8 @@ final class NameServerRegistrarTest {
             assertThat(server.table().queuesPerBrokerGroup("bills")).hasSize(1);
             assertThat(server.table().queuesPerBrokerGroup("orders")).isEmpty();
         });
-        raftState.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 4, 0, ByteString.EMPTY, List.of())));
+        raftState.set(
+                Optional.of(new ReportedRaftState("g1", GROUP, 0, 4, 0, ByteString.EMPTY, BrokerGroupDirectory.EMPTY)));
         registrar.onRaftStateChanged();
 
         await().untilAsserted(
@@ -203,7 +205,8 @@ final class NameServerRegistrarTest {
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
 
-        raftState.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 1, 0, ByteString.EMPTY, List.of())));
+        raftState.set(
+                Optional.of(new ReportedRaftState("g1", GROUP, 0, 1, 0, ByteString.EMPTY, BrokerGroupDirectory.EMPTY)));
         registrar.onRaftStateChanged();
 
         await().until(() -> server.table().groups().size() == 1);
@@ -275,7 +278,8 @@ final class NameServerRegistrarTest {
         NameServer before = nameServer(0);
         NameServerRegistrar owner = registrar(before.address());
         await().until(() -> owner.isAcceptedBy(before.address().toString()));
-        ReportedRaftState other = new ReportedRaftState("g1", new UUID(9, 9), 0, 1, 1, ByteString.EMPTY, List.of());
+        ReportedRaftState other =
+                new ReportedRaftState("g1", new UUID(9, 9), 0, 1, 1, ByteString.EMPTY, BrokerGroupDirectory.EMPTY);
         NameServerRegistrar stranger = registrar(() -> Optional.of(other), 10_999, "stranger", before.address());
         await().until(() -> stranger.startupRejectionReason().isPresent());
         owner.close();

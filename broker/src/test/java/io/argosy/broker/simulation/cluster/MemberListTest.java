@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.cluster.Members.Member;
 import io.argosy.broker.simulation.cluster.SimulatedCluster.Restore;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +46,42 @@ final class MemberListTest {
         world.refreshRoutes(world.leader("g1"));
 
         assertThat(members()).singleElement().matches(Member::isAbsent);
+    }
+
+    @Test
+    void absentMemberMayHostAnyTopicOnceARestartHasDiscardedItsLastReport() {
+        world.stop("g2");
+        world.refreshRoutes(world.leader("g1"));
+        world.run(6000);
+        assertThat(unreachableHostsOf("g2")).containsExactly("g2");
+        assertThat(unreachableHostsOf("other")).isEmpty();
+
+        world.refreshRoutes(world.restart(world.leader("g1")));
+        world.run(6000);
+
+        assertThat(unreachableHostsOf("other")).containsExactly("g2");
+    }
+
+    private List<String> unreachableHostsOf(String topic) {
+        return world.await(world.leader("g1").cluster.topicSurveyor().survey(topic, Optional.empty()))
+                .unreachable();
+    }
+
+    @Test
+    void ownerAsksANameServerAboutABrokerGroupThatItDoesNotKnowYet() {
+        SimulatedLeader owner = world.leader("g1");
+        world.refreshRoutes(world.start("g3"));
+        world.isolated.add("g3");
+        owner.nameServers.refresher = task -> {
+            world.isolated.clear();
+            world.refreshRoutes(owner);
+            task.run();
+        };
+        var topic = new CreateTopic(1, "orders", 2, Duration.ofDays(1));
+
+        TopicView part = world.await(owner.cluster.maps().create("", topic, List.of("g1", "g3"), List.of()));
+
+        assertThat(part.partitionMap().orElseThrow().groups()).containsExactly("g1", "g3");
     }
 
     @Test

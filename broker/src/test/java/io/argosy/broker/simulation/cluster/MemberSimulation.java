@@ -381,11 +381,10 @@ final class MemberSimulation {
                     boolean asksForTopic = method.getName().equals("describeTopic");
                     if (planted == Break.CLAIMS_NOT_REPORTED && asksForTopic) {
                         return network.describeTopic((String) arguments[0], (String) arguments[1])
-                                .thenApply(report -> new TopicReport(report.copy(), List.of(), Optional.empty()));
+                                .thenApply(report -> new TopicReport(report.copy(), List.of()));
                     }
                     if (planted == Break.TOPIC_PEERS_FROM_NAME_SERVERS && asksForTopic && !isRouted) {
-                        return CompletableFuture.completedFuture(
-                                new TopicReport(Optional.empty(), List.of(), Optional.empty()));
+                        return CompletableFuture.completedFuture(new TopicReport(Optional.empty(), List.of()));
                     }
                     if (planted == Break.USER_PEERS_FROM_NAME_SERVERS
                             && method.getName().equals("describeSettings")

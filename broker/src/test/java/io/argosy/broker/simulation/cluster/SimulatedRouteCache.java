@@ -85,8 +85,7 @@ final class SimulatedRouteCache extends FakeNameServers implements RouteSource {
     /** An isolated broker group reaches no name server. */
     @Override
     public boolean confirmsOutageOf(String group) {
-        return !world.isolated.contains(leader.name)
-                && (world.isolated.contains(group) || !isRunning(group));
+        return !world.isolated.contains(leader.name) && (world.isolated.contains(group) || !isRunning(group));
     }
 
     private boolean isRunning(String group) {

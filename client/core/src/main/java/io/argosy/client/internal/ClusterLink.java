@@ -329,11 +329,13 @@ public final class ClusterLink implements AutoCloseable {
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    /** Returns all broker groups and tracks their leaders, even if they host none of this client's topics. */
+    /** Returns all broker groups, including the absent ones. Tracks their leaders, even if they host none of this client's topics. */
     CompletableFuture<List<GroupView>> discoverGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {
             leaders.trackGroups(cluster);
-            return cluster.getGroupsList();
+            List<GroupView> members = new ArrayList<>(cluster.getGroupsList());
+            members.addAll(cluster.getAbsentGroupsList());
+            return members;
         });
     }
 

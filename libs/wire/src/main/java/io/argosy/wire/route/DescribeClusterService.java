@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.GroupOutage;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.RefusedReplica;
 import io.argosy.proto.v1.ReplicaView;
@@ -13,6 +14,8 @@ import io.argosy.wire.route.RouteSource.RejectedReplica;
 import io.argosy.wire.route.RouteSource.Replica;
 import io.grpc.stub.StreamObserver;
 import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** Reports the replicas and the leader of each broker group to tools and the Argosy Java client. */
@@ -27,10 +30,16 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> reply) {
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder();
+        Set<String> absent = new TreeSet<>(source.memberNames());
         for (BrokerGroup group : source.allBrokerGroups()) {
+            absent.remove(group.name());
             response.addGroups(toGroupView(group)
                     .setBatchVersion(source.newestAcceptedBatchVersion(group.name()))
                     .setOutage(source.outageOf(group.name())));
+        }
+        for (String name : absent) {
+            response.addAbsentGroups(
+                    GroupView.newBuilder().setName(name).setOutage(GroupOutage.GROUP_OUTAGE_UNRESPONSIVE));
         }
         for (RejectedReplica rejected : source.rejectedReplicas()) {
             response.addRefused(RefusedReplica.newBuilder()

@@ -22,6 +22,11 @@ public interface RouteSource {
     /** Returns all known broker groups, sorted by name. */
     List<BrokerGroup> allBrokerGroups();
 
+    /** Returns the broker groups that a directory lists as members of the cluster, whether or not they have a route. */
+    default List<String> memberNames() {
+        return List.of();
+    }
+
     /**
      * Returns the broker groups that are available, or all known groups if none is available. Filtering is needed
      * because a group that is down stays known for up to a day.

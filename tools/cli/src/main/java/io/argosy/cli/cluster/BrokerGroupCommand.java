@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.change.TopicConsequences;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
@@ -276,7 +277,7 @@ public final class BrokerGroupCommand extends ParentCommand {
             name = "forget",
             description = {
                 "Tells the other broker groups that a broker group is permanently lost.",
-                "Until then, Kafka clients cannot use new topics, because the lost broker group may host them. If it coordinated the Kafka consumer groups, another broker group takes over.",
+                "Until then, Kafka clients cannot use new topics, and commands such as export and topic delete fail, because the lost broker group may host their topics. If it coordinated the Kafka consumer groups, another broker group takes over.",
                 "The other broker groups abort their parts of the Kafka transactions that it has not ended. Such a transaction can be partial,"
                         + " but its commit is never acknowledged. Make sure that the broker group is stopped: while it cannot reach the others,"
                         + " it still commits transactions on its own partitions."
@@ -293,7 +294,7 @@ public final class BrokerGroupCommand extends ParentCommand {
         @Override
         public void run() {
             try (AdminClient admin = connection.openAdminClient()) {
-                Group other = admin.groups().stream()
+                Group other = AdminClient.withoutAbsent(admin.groups()).stream()
                         .filter(group -> !group.name().equals(name))
                         .min(Comparator.comparing(group -> group.leader().isEmpty()))
                         .orElseThrow(() ->
@@ -313,9 +314,27 @@ public final class BrokerGroupCommand extends ParentCommand {
                         stub -> stub.forgetBrokerGroup(ForgetBrokerGroupRequest.newBuilder()
                                 .setName(name)
                                 .build()));
+                awaitRemovalFromMembers(admin);
             }
+            connection.printNote("note: ordered topics and partition maps keep the queues of " + name
+                    + ", so that no key moves. Start a new broker group of this name, or give up those queues with"
+                    + " 'argosy topic alter' and --reset-queue-list or --unpin");
             connection.printOneLineResult(
                     "BrokerGroupForgotten", JsonDocuments.newObject().put("name", name), "forgot broker group " + name);
+        }
+
+        /** Otherwise the next command could still wait for the broker group. */
+        private void awaitRemovalFromMembers(AdminClient admin) {
+            admin.withRetries(
+                    () -> {
+                        if (admin.groups().stream()
+                                .anyMatch(group -> group.name().equals(name) && KnownOutages.isAbsent(group))) {
+                            throw CommandFailure.failed(
+                                    "the change is stored, but the endpoint still lists broker group " + name);
+                        }
+                        return true;
+                    },
+                    failure -> true);
         }
 
         private String splitWarning(AdminClient admin) {

@@ -85,7 +85,8 @@ public record CreateTopic(
 
     private ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut, boolean pinned) {
         TopicType type = settings.getType();
-        List<Group> candidates = fanOut.groups(admin);
+        // The brokers know which topics an absent broker group had, and let an operator replace its FIFO topics.
+        List<Group> candidates = AdminClient.withoutAbsent(fanOut.groups(admin));
         List<Group> targets = targetGroups(admin, fanOut, candidates, pinned);
         fanOut.ignoreUnreachable();
         admin.requireSupported(FeatureLevelCheck.of(request(0)), targets);

@@ -15,6 +15,7 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.error.Notice;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.protocol.TopicRetention;
+import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.route.PartitionedRoute;
 import io.argosy.wire.text.Durations;
 import io.argosy.wire.text.SizeLimits;
@@ -56,8 +57,13 @@ public final class TopicConsequences {
         }
         all.addMovedKeys(addsQueues || change.getQueueCount() > hosts.totalQueueCount());
         all.addClientErrors();
-        all.addRejectedRocketMqProducers(
-                previews.size() > 1, addsQueues || change.getQueueCount() > hosts.totalQueueCount());
+        boolean spans = previews.size() > 1
+                || (all.before.hasPartitionMap()
+                        && new PartitionMap(all.before.getPartitionMap())
+                                        .groups()
+                                        .size()
+                                > 1);
+        all.addRejectedRocketMqProducers(spans, addsQueues || change.getQueueCount() > hosts.totalQueueCount());
         previews.stream()
                 .filter(host -> !host.response().getSpaceWarning().isEmpty())
                 .forEach(host -> all.warn(host.response().getSpaceWarning() + " in broker group "

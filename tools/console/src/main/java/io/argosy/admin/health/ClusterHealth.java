@@ -1,6 +1,7 @@
 package io.argosy.admin.health;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.MissingTopicErrors;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
@@ -121,10 +122,13 @@ public record ClusterHealth(List<HealthIssue> issues) {
     }
 
     private static List<HealthIssue> findBrokerGroupIssues(Group group, List<ObservedReplica> observed) {
+        if (KnownOutages.isAbsent(group)) {
+            return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, group.name(), KnownOutages.absenceText(group)));
+        }
         List<ObservedReplica> replicas = observed.stream()
                 .filter(replica -> replica.group().equals(group))
                 .toList();
-        if (!replicas.isEmpty() && replicas.stream().allMatch(replica -> replica.isDown(observed))) {
+        if (replicas.stream().allMatch(replica -> replica.isDown(observed))) {
             return List.of(new HealthIssue(
                     HealthIssueKind.NO_BROKER,
                     group.name(),

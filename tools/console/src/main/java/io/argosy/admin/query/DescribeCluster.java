@@ -150,7 +150,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
      * registrations. Returns the argument unless they report a leader.
      */
     private static Group withLeaderFromReplicas(ClusterConnectionConfig config, Group group) {
-        if (group.leaderId().isPresent()) {
+        if (group.leaderId().isPresent() || KnownOutages.isAbsent(group)) {
             return group;
         }
         String addresses = group.replicas().stream().map(Replica::clientAddress).collect(Collectors.joining(","));
