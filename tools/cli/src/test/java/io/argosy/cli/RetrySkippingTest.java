@@ -104,6 +104,19 @@ final class RetrySkippingTest extends GrowingCluster {
         assertThat(dueRetries("g1", "sending")).isEmpty();
     }
 
+    /** The reset moves no queue here, as it would not move the idle queues of a busy topic. */
+    @Test
+    @Order(5)
+    void resetToAPastTimeLeavesTheRetriesOfIdleQueues() throws IOException {
+        failAll("rewinding");
+        String reset = "group seek rewinding orders --to-time 6s";
+        awaitCommand().untilAsserted(() -> runOk("g1", reset + " --dry-run").assertOutContains("receives 0 messages"));
+
+        assertThat(runForJsonField(reset, "skippedRetries")).isEqualTo("0");
+        assertThat(runForJsonField("group seek rewinding orders --to-time 1ms", "skippedRetries"))
+                .isEqualTo("8");
+    }
+
     /** Gives each message a pending and a due retry, and commits the end of its queue. */
     private void failAll(String group) throws IOException {
         for (String body : new TreeSet<>(ids.keySet())) {

@@ -11,6 +11,7 @@ import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /** Handles the admin request that resets a consumer group's offsets or skips messages. */
 record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
+
+    /** RocketMQ's tools send their own clock's time for "now". */
+    private static final Duration REQUEST_DELAY_MAX = Duration.ofSeconds(5);
 
     private static final Logger log = LoggerFactory.getLogger(OffsetResetHandler.class);
 
@@ -84,7 +88,7 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
             case OFFSET -> target > from;
             // A time before the oldest retained message says nothing about the deleted ones.
             case TIME_MILLIS ->
-                (request.getAheadOnly() || target >= from)
+                (request.getAheadOnly() || target > from || (target == from && isNow(request.getTimeMillis())))
                         && target > dependencies.state().consumerGroups().earliestResetOffset(queue);
             case EARLIEST, TO_NOT_SET -> !request.getEarliest();
         };
@@ -95,6 +99,11 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
                         || !(request.hasOffset() || request.hasTimeMillis())
                 ? SkippedRetries.ALL
                 : target;
+    }
+
+    /** A reset to an earlier time leaves an idle queue at its offset too, but is a backward reset of the topic. */
+    private boolean isNow(long timeMillis) {
+        return timeMillis >= clock.millis() - REQUEST_DELAY_MAX.toMillis();
     }
 
     private void skipRetriesAndRespond(
