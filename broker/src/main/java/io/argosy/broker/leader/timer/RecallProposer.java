@@ -18,12 +18,14 @@ import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,12 +80,19 @@ public record RecallProposer(
         });
     }
 
-    /** Returns the command for a recall that another broker group has received; empty if it cannot have an effect here. May block. */
-    public Optional<CancelPendingMessage> commandForCopies(String topic, Recall recall) {
-        return state.topics()
-                .topic(topic)
-                .filter(found -> state.features().isOn(Feature.RECALL_OF_COPIES))
-                .map(found -> command(found.topicId(), CancelPendingMessage.NO_TICKET, Optional.of(recall)));
+    /**
+     * Returns the commands for a recall that another broker group has received. They cover the deleted topics of that name too, which
+     * can be restored. May block.
+     */
+    public List<CancelPendingMessage> commandsForCopies(String topic, Recall recall) {
+        if (!state.features().isOn(Feature.RECALL_OF_COPIES)) {
+            return List.of();
+        }
+        var deleted =
+                state.topics().softDeletedTopics().filter(found -> found.name().equals(topic));
+        return Stream.concat(state.topics().topic(topic).stream(), deleted)
+                .map(found -> command(found.topicId(), CancelPendingMessage.NO_TICKET, Optional.of(recall)))
+                .toList();
     }
 
     /** Returns empty unless the ticket's message is delayed and readable, or has been recalled before. */

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.timer.UpcomingDelayedMessages;
+import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Recall;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageReader;
@@ -22,6 +23,7 @@ import io.argosy.proto.v1.RecallTimerResponse;
 import io.argosy.proto.v1.TimerInfo;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -178,13 +180,24 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
                 UUID.fromString(request.getRecallId()),
                 UUID.fromString(request.getFingerprint()),
                 request.getDueMillis());
-        var ok = RecallCopiesResponse.newBuilder().setStatus(AdminResponses.OK).build();
-        call.runOnLeader(() -> dependencies
-                .leader()
-                .recalls()
-                .commandForCopies(request.getTopic(), recall)
-                .ifPresentOrElse(
-                        command -> call.propose(command, CancelResult.class, result -> ok), () -> call.respond(ok)));
+        call.runOnLeader(() ->
+                proposeInTurn(dependencies.leader().recalls().commandsForCopies(request.getTopic(), recall), call));
+    }
+
+    private void proposeInTurn(List<CancelPendingMessage> commands, AdminCall<RecallCopiesResponse> call) {
+        if (commands.isEmpty()) {
+            call.respond(RecallCopiesResponse.newBuilder()
+                    .setStatus(AdminResponses.OK)
+                    .build());
+            return;
+        }
+        dependencies.leader().proposer().propose(commands.get(0), CancelResult.class, outcome -> {
+            if (outcome.isDone()) {
+                proposeInTurn(commands.subList(1, commands.size()), call);
+            } else {
+                call.failOrForward(outcome);
+            }
+        });
     }
 
     private static RecallTimerResponse recallResponse(RecallHandle handle, CancelResult withdrawal, long nowMillis) {

@@ -13,7 +13,10 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.Recall;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
@@ -114,9 +117,24 @@ final class RecallOfCopiesTest {
 
         assertThat(recall(first)).isEqualTo(CancelResult.AGAIN);
         assertThat(lastRecall()).as("for the other broker groups").isEqualTo(recall);
-        leader.commit(leader.recallProposer().commandForCopies("bills", recall).orElseThrow());
+        leader.recallProposer().commandsForCopies("bills", recall).forEach(leader::commit);
 
         assertThat(releaseAll()).containsExactly("a");
+    }
+
+    @Test
+    void recallFromAnotherBrokerGroupCancelsTheCopyInADeletedTopic() {
+        recall(hold(message("a"), due));
+        Recall recall = lastRecall();
+        leader = new LeaderFixture(new InMemoryStateStore(Feature.LEVEL_SUPPORTED));
+        hold(message("a"), due);
+        hold(message("b"), due);
+        leader.commit(new DeleteTopic(1, "bills", Long.MAX_VALUE));
+
+        leader.recallProposer().commandsForCopies("bills", recall).forEach(leader::commit);
+        leader.commit(RestoreOrPurgeDeleted.ofTopic(1, 1, UndoWindow.Action.BACK, 0, 1, "bills"));
+
+        assertThat(releaseAll()).containsExactly("b");
     }
 
     @Test
