@@ -190,6 +190,8 @@ final class GoldenFeatures {
                         .setName("stowaway")
                         .setDisabled(true)
                         .addLoginRules(GoldenLevel22Features.LOGIN_RULE))
+                .addUsers(GoldenLevel23Features.KAFKA_USER)
+                .addAllGrants(GoldenLevel23Features.KAFKA_GRANTS)
                 .addTokenIssuers(GoldenLevel22Features.ISSUER)
                 .addTokenIssuers(GoldenLevel23Features.ISSUER)
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:bills"))

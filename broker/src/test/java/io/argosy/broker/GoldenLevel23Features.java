@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.CreateTopic;
@@ -22,14 +23,22 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ScramCredential;
 import io.argosy.proto.v1.TokenIssuer;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AccessTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The data that level 23 has added, for {@link GoldenWriter}: an issuer with all options, the deletion of an
- * acknowledged message behind an unread one, an offset reset before such a gap, a deletion that lists its gaps, and a recall. */
+/**
+ * The data that level 23 has added, for {@link GoldenWriter}: an issuer with all options, a user that Kafka's requests have
+ * created, the deletion of an acknowledged message behind an unread one, an offset reset before such a gap, a deletion that
+ * lists its gaps, and a recall.
+ */
 final class GoldenLevel23Features {
 
     /** {@link GoldenFeatures} stores it with the other cluster settings. */
@@ -41,6 +50,28 @@ final class GoldenLevel23Features {
             .setSubjectClaim("client_id")
             .setKeysUrl(GoldenLevel22Features.ISSUER.getUrl() + "/keys")
             .build();
+
+    static final User KAFKA_USER = User.newBuilder()
+            .setName("declared")
+            .setCreatedByKafka(true)
+            .setBytesIn(1 << 20)
+            .setBytesOut(2 << 20)
+            .addScramCredentials(credential(256, 4096))
+            .addScramCredentials(credential(512, 8192))
+            .build();
+
+    /** One permission for each operation of Kafka's ACLs. */
+    static final List<Grant> KAFKA_GRANTS = List.of(
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_READ, "group:pay*"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_WRITE, "topic:bills"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_CREATE, "topic:new-*"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_DELETE, "topic:old-*"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_ALTER, "topic:growing"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_DESCRIBE, "topic:*"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_DESCRIBE_CONFIGS, "topic:shown"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_ALTER_CONFIGS, "topic:tuned"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_IDEMPOTENT_WRITE, "cluster"),
+            grant(GrantedAction.GRANTED_ACTION_KAFKA_ALL, "transaction:billing"));
 
     private static final String TOPIC = "retried";
     private static final String CUT_TOPIC = "cut-with-a-gap";
@@ -55,6 +86,24 @@ final class GoldenLevel23Features {
     private static final Recall RECALL = new Recall(new UUID(9, 2), new UUID(9, 3), 4_000_000_000_000L);
 
     private GoldenLevel23Features() {}
+
+    private static ScramCredential credential(int hashBits, int iterations) {
+        return ScramCredential.newBuilder()
+                .setHashBits(hashBits)
+                .setIterations(iterations)
+                .setSalt(ByteString.copyFromUtf8("salt of " + hashBits))
+                .setStoredKey(ByteString.copyFromUtf8("a".repeat(hashBits / 8)))
+                .setServerKey(ByteString.copyFromUtf8("b".repeat(hashBits / 8)))
+                .build();
+    }
+
+    private static Grant grant(GrantedAction action, String resource) {
+        return Grant.newBuilder()
+                .setUser(KAFKA_USER.getName())
+                .setAction(action)
+                .setResource(resource)
+                .build();
+    }
 
     static void writeSampleData(GoldenWriter writer, LocalCluster cluster) throws Exception {
         copyOffsets(writer, cluster);
@@ -142,6 +191,10 @@ final class GoldenLevel23Features {
         assertThat(state.pending().recalls().find(idOf(state, TOPIC), RECALL.dueMillis(), RECALL.id()))
                 .contains(RECALL);
         assertThat(settings.getTokenIssuersList()).contains(ISSUER);
+        assertThat(settings.getUsersList()).contains(KAFKA_USER);
+        assertThat(settings.getGrantsList()).containsAll(KAFKA_GRANTS);
+        assertThat(KAFKA_GRANTS)
+                .allMatch(grant -> AccessTable.toPermission(grant).isPresent());
         assertThat(state.queues().minOffset(idOf(state, TOPIC), 0)).isZero();
         assertThat(state.queues().contiguousStart(idOf(state, TOPIC), 0)).isEqualTo(2);
         var progress = state.consumerGroups()
