@@ -82,13 +82,15 @@ public final class ClassicProgram {
 
     private static RPCHook hook(String group) {
         String key = setting(group, "accessKey", null);
-        return key == null ? null : new AclClientRPCHook(new SessionCredentials(key, setting(group, "secretKey", null)));
+        return key == null
+                ? null
+                : new AclClientRPCHook(new SessionCredentials(key, setting(group, "secretKey", null)));
     }
 
     private void configure(ClientConfig client, String group) {
         client.setNamesrvAddr(setting(group, "servers", servers));
         client.setUseTLS(Boolean.parseBoolean(setting(group, "tls", "false")));
-        client.setInstanceName(System.nanoTime() + "");
+        client.setInstanceName(setting(group, "instance", System.nanoTime() + ""));
         client.setPollNameServerInterval(Integer.parseInt(setting(group, "poll", "30000")));
         client.setMqClientApiTimeout(TIMEOUT_MILLIS);
     }
@@ -142,7 +144,8 @@ public final class ClassicProgram {
                 sent(producer(words[0]).send(lastByGroup.get(words[0])));
                 return;
             case "full":
-                Message full = new Message(words[1], words[2], words[3], HexFormat.of().parseHex(words[4]));
+                Message full =
+                        new Message(words[1], words[2], words[3], HexFormat.of().parseHex(words[4]));
                 for (int i = 5; i < words.length; i += 2) {
                     full.putUserProperty(words[i], words[i + 1]);
                 }
@@ -222,40 +225,41 @@ public final class ClassicProgram {
 
     /** Sends one message after the other until it is told to stop, and says what became of each. */
     private void load(String kind, String group, String topic) throws Exception {
-        Sender sender =
-                switch (kind) {
-                    case "plain", "poison" -> {
-                        DefaultMQProducer producer = producer(group);
-                        yield number -> {
-                            producer.send(message(topic, kind + '-' + number));
-                            return kind + '-' + number;
-                        };
-                    }
-                    case "request" -> {
-                        DefaultMQProducer producer = producer(group);
-                        yield number -> number + ": "
-                                + new String(producer.request(message(topic, number + ""), 3000).getBody());
-                    }
-                    case "ordered" -> {
-                        DefaultMQProducer producer = producer(group);
-                        yield number -> {
-                            int key = number % ORDER_KEYS;
-                            String body = "key" + key + '-' + number;
-                            producer.send(message(topic, body), (queues, sent, chosen) -> queues.get(key % queues.size()), null);
-                            return body;
-                        };
-                    }
-                    case "transaction" -> {
-                        TransactionMQProducer producer = transactions(group);
-                        String[] ends = {"COMMIT", "ROLLBACK", "LATER"};
-                        yield number -> {
-                            String body = ends[number % ends.length] + '-' + number;
-                            producer.sendMessageInTransaction(message(topic, body), null);
-                            return body;
-                        };
-                    }
-                    default -> throw new IllegalArgumentException(kind);
+        Sender sender = switch (kind) {
+            case "plain", "poison" -> {
+                DefaultMQProducer producer = producer(group);
+                yield number -> {
+                    producer.send(message(topic, kind + '-' + number));
+                    return kind + '-' + number;
                 };
+            }
+            case "request" -> {
+                DefaultMQProducer producer = producer(group);
+                yield number -> number + ": "
+                        + new String(producer.request(message(topic, number + ""), 3000)
+                                .getBody());
+            }
+            case "ordered" -> {
+                DefaultMQProducer producer = producer(group);
+                yield number -> {
+                    int key = number % ORDER_KEYS;
+                    String body = "key" + key + '-' + number;
+                    producer.send(
+                            message(topic, body), (queues, sent, chosen) -> queues.get(key % queues.size()), null);
+                    return body;
+                };
+            }
+            case "transaction" -> {
+                TransactionMQProducer producer = transactions(group);
+                String[] ends = {"COMMIT", "ROLLBACK", "LATER"};
+                yield number -> {
+                    String body = ends[number % ends.length] + '-' + number;
+                    producer.sendMessageInTransaction(message(topic, body), null);
+                    return body;
+                };
+            }
+            default -> throw new IllegalArgumentException(kind);
+        };
         Thread load = new Thread(() -> {
             for (int number = 0; !stopping; number++) {
                 try {
@@ -263,7 +267,8 @@ public final class ClassicProgram {
                 } catch (Exception e) {
                     say("refused", topic, number + "", oneLine(e));
                     if (kind.equals("ordered")) {
-                        number--; // With a selector the library sends once: the application sends again, to keep the order.
+                        number--; // With a selector the library sends once: the application sends again, to keep the
+                        // order.
                     }
                 }
                 LockSupport.parkNanos(Long.parseLong(setting(group, "pause", "5")) * 1_000_000);
@@ -292,7 +297,9 @@ public final class ClassicProgram {
     }
 
     private static String oneLine(Exception e) {
-        return e.getClass().getSimpleName() + ' ' + String.valueOf(e.getMessage()).replace('\n', ' ');
+        return e.getClass().getSimpleName()
+                + ' '
+                + String.valueOf(e.getMessage()).replace('\n', ' ');
     }
 
     private static void sent(SendResult result) {
@@ -355,7 +362,9 @@ public final class ClassicProgram {
             // The type has another package in each version.
             consumer.setMessageModel(Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
         }
-        consumer.subscribe(topic, tags.startsWith("sql:") ? MessageSelector.bySql(tags.substring(4)) : MessageSelector.byTag(tags));
+        consumer.subscribe(
+                topic,
+                tags.startsWith("sql:") ? MessageSelector.bySql(tags.substring(4)) : MessageSelector.byTag(tags));
         if (orderly) {
             consumer.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
                 messages.forEach(message -> got(group, message));
@@ -368,7 +377,8 @@ public final class ClassicProgram {
                     got(group, message);
                     answer(message);
                     String body = new String(message.getBody());
-                    failed |= body.startsWith("poison") || (body.startsWith("fail") && message.getReconsumeTimes() == 0);
+                    failed |=
+                            body.startsWith("poison") || (body.startsWith("fail") && message.getReconsumeTimes() == 0);
                     failed |= "poison".equals(message.getKeys());
                 }
                 return failed ? ConsumeConcurrentlyStatus.RECONSUME_LATER : ConsumeConcurrentlyStatus.CONSUME_SUCCESS;

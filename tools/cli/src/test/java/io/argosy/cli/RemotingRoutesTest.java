@@ -4,6 +4,7 @@ import static io.argosy.cli.TestClusters.awaitCommand;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.remoting.ProducerQueueList;
 import io.argosy.server.remoting.RemotingSocket;
@@ -132,6 +133,78 @@ final class RemotingRoutesTest extends GrowingCluster {
             assertThat(admin.call(25, Map.of(), "messageDelayLevel=1s").remark())
                     .contains("argosy cluster delay-levels");
         }
+    }
+
+    @Test
+    @Order(7)
+    void clientThatHasShownAConsumerGetsFurtherRoutesAtOnce() throws IOException {
+        try (RemotingSocket askedAgain = connectOperator();
+                RemotingSocket registered = connectOperator()) {
+            assertThat(route(askedAgain, "awaited").code()).isEqualTo(NO_TOPIC);
+            assertThat(queuesIn(route(askedAgain, "awaited"))).hasSize(8);
+            subscribeForBroadcast(registered, "configs", 1);
+
+            assertThat(queuesIn(route(askedAgain, "also-awaited"))).hasSize(8);
+            assertThat(queuesIn(route(registered, "awaited"))).hasSize(8);
+        }
+    }
+
+    @Test
+    @Order(8)
+    void clusteringConsumerIsToldToRebalanceOnceItHasTheRoute() throws IOException {
+        try (RemotingSocket consumer = connectOperator()) {
+            assertThat(route(consumer, "awaited").code()).isEqualTo(NO_TOPIC);
+            route(consumer, "%RETRY%billing");
+            route(consumer, "awaited");
+
+            assertThat(consumer.awaitServerRequest().fields()).containsEntry("consumerGroup", "billing");
+        }
+    }
+
+    /** A client asks that early if its other topic has a route, which starts its rebalance. */
+    @Test
+    @Order(9)
+    void broadcastConsumerThatAsksBeforeItsFirstHeartbeatStartsAtTheFirstMessage() throws IOException {
+        String topic = topicFor("g1");
+        var queue = Map.of("topic", topic, "queueId", "0");
+        long stored;
+        try (RemotingSocket admin = connectOperator()) {
+            admin.call(RemotingSocket.SEND_CODE, RemotingSocket.sendRequestFields(topic, "queueId", "0"), "x");
+            assertThat(admin.call(RequestCode.GET_MAX_OFFSET.number(), queue, "")
+                            .field("offset"))
+                    .as("without a consumer")
+                    .isEqualTo("1");
+            stored = Long.parseLong(admin.call(RequestCode.GET_OLDEST_STORE_TIME.number(), queue, "")
+                    .field("timestamp"));
+        }
+        try (RemotingSocket early = connectOperator();
+                RemotingSocket late = connectOperator()) {
+            early.send(RequestCode.GET_MAX_OFFSET.number(), queue, ByteString.EMPTY);
+            early.send(RemotingSocket.HEARTBEAT_CODE, Map.of(), broadcastHeartbeat(topic, stored));
+            ReceivedFrame response = early.nextFrame();
+            while (!response.fields().containsKey("offset")) {
+                response = early.nextFrame();
+            }
+            subscribeForBroadcast(late, topic, stored + 1);
+
+            assertThat(response.field("offset")).isEqualTo("0");
+            assertThat(late.call(RequestCode.GET_MAX_OFFSET.number(), queue, "").field("offset"))
+                    .isEqualTo("1");
+        }
+    }
+
+    private static void subscribeForBroadcast(RemotingSocket client, String topic, long millis) throws IOException {
+        ReceivedFrame response =
+                client.call(RemotingSocket.HEARTBEAT_CODE, Map.of(), broadcastHeartbeat(topic, millis));
+        assertThat(response.code()).as(response.remark()).isZero();
+    }
+
+    private static ByteString broadcastHeartbeat(String topic, long subscriptionMillis) {
+        return ByteString.copyFromUtf8("""
+                {"clientID": "cache-%s", "consumerDataSet": [{"groupName": "caches", "messageModel": "BROADCASTING",
+                  "consumeType": "CONSUME_PASSIVELY", "consumeFromWhere": "CONSUME_FROM_LAST_OFFSET",
+                  "subscriptionDataSet": [{"topic": "%s", "subString": "*", "subVersion": %s}]}]}
+                """.formatted(subscriptionMillis, topic, subscriptionMillis));
     }
 
     /** Returns a missing topic that a send would create in the broker group. */

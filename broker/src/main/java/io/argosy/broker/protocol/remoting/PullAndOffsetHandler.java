@@ -429,28 +429,16 @@ final class PullAndOffsetHandler {
         respondWithOffset(request, Position.TIMESTAMP, request.longField("timestamp"));
     }
 
-    /**
-     * Responds with the maximum offset of a queue, at which a broadcast consumer starts to read. If the queue was added
-     * while that consumer ran, it gets the minimum offset instead, so that it skips no messages (see
-     * {@link BroadcastNewQueueTracker}).
-     */
-    void queryMaxOffset(RemotingRequest request) {
-        boolean added = RemotingClientSessions.of(request)
-                .isUnreadNewBroadcastQueue(request.stringField("topic"), (int) request.longField("queueId"));
-        respondWithOffset(request, added ? Position.BEGINNING : Position.END, 0);
-    }
-
     void queryMinOffset(RemotingRequest request) {
         respondWithOffset(request, Position.BEGINNING, 0);
     }
 
-    private static void respondWithOffset(RemotingRequest request, Position policy, long millis) {
+    static void respondWithOffset(RemotingRequest request, Position policy, long millis) {
         lookUpOffsetByPolicy(
                 request, policy, millis, offset -> request.respondOk(Map.of("offset", Long.toString(offset))));
     }
 
-    private static void lookUpOffsetByPolicy(
-            RemotingRequest request, Position policy, long millis, LongConsumer response) {
+    static void lookUpOffsetByPolicy(RemotingRequest request, Position policy, long millis, LongConsumer response) {
         OptionalLong time = policy == Position.TIMESTAMP ? OptionalLong.of(millis) : OptionalLong.empty();
         OffsetQuery query = new OffsetQuery(queueNameOf(request), policy, time);
         Consumer<BrokerError> onError = error -> {

@@ -44,6 +44,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
@@ -86,9 +87,6 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** The maximum number of producer and consumer groups that a client may register on one connection. */
     static final int GROUPS_MAX = 256;
-
-    /** The code of the broker-to-client request that makes a consumer fetch the member list and rebalance. */
-    private static final int MEMBERS_CHANGED_CODE = 40;
 
     /** The code of the broker-to-client request that resets a consumer's offsets in the queues of a topic. */
     private static final int RESET_OFFSETS_CODE = 220;
@@ -154,6 +152,13 @@ final class RemotingClientSessions implements RemotingClientState {
                 .anyMatch(session -> session.newQueueTracker.isUnpulledNewQueue(topic, queueId));
     }
 
+    /** Returns when a broadcast consumer of this client subscribed, if it has yet to pull from the queue. */
+    synchronized OptionalLong broadcastSubscriptionMillis(String topic, int queueId) {
+        return sessions.values().stream()
+                .flatMapToLong(session -> session.newQueueTracker.subscriptionMillis(topic, queueId).stream())
+                .max();
+    }
+
     /** Records a pull, after which the queue no longer counts as newly added. */
     synchronized void onPulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
@@ -181,7 +186,11 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     boolean expectsFirstHeartbeat() {
-        return identity.isEmpty() && nanoClock.getAsLong() - connectedNanos < FIRST_HEARTBEAT_WAIT.toNanos();
+        return isNewWithoutHeartbeat(FIRST_HEARTBEAT_WAIT);
+    }
+
+    boolean isNewWithoutHeartbeat(Duration ageMax) {
+        return identity.isEmpty() && nanoClock.getAsLong() - connectedNanos < ageMax.toNanos();
     }
 
     static String clientId(String name, String group) {
@@ -262,12 +271,16 @@ final class RemotingClientSessions implements RemotingClientState {
             }
             RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
             session.mode = ConsumerModeCodec.parse(consumer);
+            var versions = new SubscriptionVersions(consumer.getObjectList("subscriptionDataSet"));
             session.newQueueTracker.onHeartbeat(
-                    session.mode, new HashSet<>(Session.topics(groupSettings.getSubscription())), queueCounts(request));
+                    session.mode,
+                    new HashSet<>(Session.topics(groupSettings.getSubscription())),
+                    queueCounts(request),
+                    versions::of);
             session.applyHeartbeat(request, groupSettings, onResult);
             // Update the subscription version numbers only after the filters, so that no pull sees a new version
             // together with the old filter.
-            session.versions = new SubscriptionVersions(consumer.getObjectList("subscriptionDataSet"));
+            session.versions = versions;
         });
         if (settings.isEmpty()) {
             request.respondOk();
@@ -430,6 +443,11 @@ final class RemotingClientSessions implements RemotingClientState {
     @Override
     public synchronized boolean hasRegisteredProducerOrConsumer() {
         return !sessions.isEmpty();
+    }
+
+    @Override
+    public synchronized boolean hasRegisteredConsumer() {
+        return sessions.values().stream().anyMatch(session -> !session.group.startsWith(PRODUCER_GROUP_PREFIX));
     }
 
     String user() {
@@ -712,7 +730,7 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         private void triggerRebalance() {
-            connection.sendOneWay(MEMBERS_CHANGED_CODE, Map.of("consumerGroup", group), ByteString.EMPTY);
+            connection.requestRebalance(group);
         }
 
         private void retryMemberWatch(

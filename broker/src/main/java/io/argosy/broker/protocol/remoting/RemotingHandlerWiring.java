@@ -194,7 +194,7 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::queryCommittedOffset);
         handlers.put(RequestCode.COMMIT_OFFSET, pulling::commitOffset);
         handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::queryOffsetByTime);
-        handlers.put(RequestCode.GET_MAX_OFFSET, pulling::queryMaxOffset);
+        handlers.put(RequestCode.GET_MAX_OFFSET, new MaxOffsetHandler(keys, clock)::handle);
         handlers.put(RequestCode.GET_MIN_OFFSET, pulling::queryMinOffset);
         handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::queryEarliestTime);
         handlers.put(RequestCode.SEARCH_MESSAGES, searches::search);

@@ -44,8 +44,13 @@ final class SubscriptionVersions {
                 .orElseGet(() -> entry.getLong("subVersion"));
     }
 
-    synchronized boolean isOutdated(String topic, long pullVersion) {
-        return pullVersion > versions.getOrDefault(topic, Long.MAX_VALUE);
+    /** Returns {@link Long#MAX_VALUE} if the version is unknown. A Java client's first version is the time of subscribing. */
+    synchronized long of(String topic) {
+        return versions.getOrDefault(topic, Long.MAX_VALUE);
+    }
+
+    boolean isOutdated(String topic, long pullVersion) {
+        return pullVersion > of(topic);
     }
 
     /**

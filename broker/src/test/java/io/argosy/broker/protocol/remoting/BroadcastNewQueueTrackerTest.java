@@ -21,7 +21,7 @@ class BroadcastNewQueueTrackerTest {
     private final BroadcastNewQueueTracker tracker = new BroadcastNewQueueTracker(() -> now);
 
     private void heartbeat(ConsumerMode mode, int queueCount) {
-        tracker.onHeartbeat(mode, Set.of("t"), topic -> queueCount);
+        tracker.onHeartbeat(mode, Set.of("t"), topic -> queueCount, topic -> 0);
     }
 
     private List<Integer> addedQueueIds() {
@@ -62,6 +62,27 @@ class BroadcastNewQueueTrackerTest {
         heartbeat(BROADCAST, 4);
 
         assertThat(addedQueueIds()).isEmpty();
+    }
+
+    @Test
+    void timeOfASubscriptionIsKnownUntilTheQueueIsPulled() {
+        now = now.plusSeconds(1);
+        heartbeat(BROADCAST, 2);
+        tracker.onPulled("t", 1, topic -> 2);
+
+        assertThat(tracker.subscriptionMillis("t", 0)).hasValue(0);
+        assertThat(tracker.subscriptionMillis("t", 1)).isEmpty();
+        now = now.plus(BroadcastNewQueueTracker.RETENTION);
+        assertThat(tracker.subscriptionMillis("t", 0)).isEmpty();
+    }
+
+    @Test
+    void slowClockOfAClientMovesItsSubscriptionBackByAtMostAMinute() {
+        now = now.plusSeconds(3600);
+        heartbeat(BROADCAST, 2);
+
+        assertThat(tracker.subscriptionMillis("t", 0))
+                .hasValue(now.minusSeconds(60).toEpochMilli());
     }
 
     @Test

@@ -24,5 +24,9 @@ public interface RemotingClientState {
         return false;
     }
 
+    default boolean hasRegisteredConsumer() {
+        return false;
+    }
+
     default void close() {}
 }

@@ -34,6 +34,8 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
 
     private static final Logger log = LoggerFactory.getLogger(RemotingConnection.class);
 
+    private static final int MEMBERS_CHANGED_CODE = 40;
+
     /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
 
@@ -489,6 +491,11 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
 
     public void sendOneWay(int code, Map<String, String> fields, ByteString body) {
         writeWithMemoryAccounting(RemotingFrame.request(code, requestIdCounter.incrementAndGet(), true, fields, body));
+    }
+
+    /** Makes all consumers of the client fetch their member lists and rebalance. The client only logs the group's name. */
+    public void requestRebalance(String consumerGroup) {
+        sendOneWay(MEMBERS_CHANGED_CODE, Map.of("consumerGroup", consumerGroup), ByteString.EMPTY);
     }
 
     private void write(RemotingFrame frame, Runnable written) {

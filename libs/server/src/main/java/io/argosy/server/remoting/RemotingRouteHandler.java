@@ -41,6 +41,9 @@ public final class RemotingRouteHandler {
     /** The timeout for authorizing a route lookup. It is shorter than the client's request timeout of 3 s. */
     private static final Duration TIMEOUT = Duration.ofMillis(2500);
 
+    /** The time that a client gets to store a route before it is told to rebalance. */
+    private static final Duration REBALANCE_DELAY = Duration.ofMillis(200);
+
     private static final int FIELD_CHARS_MAX = 2000;
 
     /** Java pull consumers add this field to all requests, from version 4.9.4. */
@@ -186,23 +189,35 @@ public final class RemotingRouteHandler {
         encoder.runWhenRouteIsFresh(RemotingRequest.toGrpcResource(topic), () -> {
             List<TopicQueues> places = queuesPerBrokerGroup(topic);
             List<BrokerGroup> named = brokerGroupsNamedBy(topic);
-            if (exists(topic)) {
-                request.connection.reportedMissingTopics.onFound(topic);
-            } else if (!named.isEmpty()) {
+            boolean exists = exists(topic);
+            if (!exists && !named.isEmpty()) {
                 places = withBrokersOf(
                         named,
                         places.stream()
                                 .filter(place -> named.stream().anyMatch(group -> hosts(place, group)))
                                 .toList());
-            } else if (!places.isEmpty() && reportsAsMissing(request, topic)) {
+            } else if (!exists && !places.isEmpty() && reportsAsMissing(request, topic)) {
                 places = List.of();
             }
             if (places.isEmpty()) {
                 request.respond(RemotingResponseCode.NO_TOPIC, RouteEncoder.topicNotFoundText(topic));
             } else {
                 request.respondOk(encoderFor(request).route(places));
+                rebalanceIfRouteIsLate(request, topic);
             }
         });
+    }
+
+    /** A consumer that has rebalanced without the route would otherwise wait for up to 20 seconds. */
+    private static void rebalanceIfRouteIsLate(RemotingRequest request, String topic) {
+        RemotingConnection connection = request.connection;
+        ReportedMissingTopics reported = connection.reportedMissingTopics;
+        if (ResourceNames.isRetryTopic(topic)) {
+            reported.onRetryTopicQueried(topic.substring(ResourceNames.RETRY_PREFIX.length()));
+        } else if (reported.onRouteSent(topic)) {
+            connection.schedule(
+                    REBALANCE_DELAY.toNanos(), () -> reported.consumerGroup().ifPresent(connection::requestRebalance));
+        }
     }
 
     private boolean exists(String topic) {
@@ -232,16 +247,21 @@ public final class RemotingRouteHandler {
 
     /** Decides whether a client that may be about to create the topic is told that it is missing (ADR 142). */
     private boolean reportsAsMissing(RemotingRequest request, String topic) {
-        boolean mayBeAdminClient = request.frame.client().has(ClientBehavior.CHECKS_ROUTE_BEFORE_CREATING)
-                && request.findField(PULL_CONSUMER_FIELD).isEmpty()
-                && accessControl.mayManageTopic(request.user, topic)
-                && !accessControl.isAdminDisabled(request.user);
-        return mayBeAdminClient
+        return mayBeAdminClient(request, topic, accessControl)
+                && !request.connection.state().hasRegisteredConsumer()
                 && isCreatedByASend(topic)
                 && request.connection.reportedMissingTopics.tryReport(
                         topic,
                         nowMillis(request),
                         earlier -> !exists(earlier) && !hostOfNewTopic(earlier).equals(hostOfNewTopic(topic)));
+    }
+
+    /** Returns whether the request cannot be told from that of an admin client that could create the topic. */
+    public static boolean mayBeAdminClient(RemotingRequest request, String topic, RemotingAccessControl accessControl) {
+        return request.frame.client().has(ClientBehavior.CHECKS_ROUTE_BEFORE_CREATING)
+                && request.findField(PULL_CONSUMER_FIELD).isEmpty()
+                && accessControl.mayManageTopic(request.user, topic)
+                && !accessControl.isAdminDisabled(request.user);
     }
 
     private static long nowMillis(RemotingRequest request) {

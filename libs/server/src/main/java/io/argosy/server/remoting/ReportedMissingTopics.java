@@ -20,25 +20,41 @@ final class ReportedMissingTopics {
     private Optional<String> latest = Optional.empty();
     private long latestMillis;
 
+    /** An admin client creates a missing topic instead of asking again. */
+    private boolean hasAskedAgain;
+
+    private Optional<String> consumerGroup = Optional.empty();
+
     /**
      * Records a report and returns true, unless the client must get the route that the topic would have.
      *
      * @param needsOtherFallback whether a producer of the given earlier topic could not use this topic's route
      */
     synchronized boolean tryReport(String topic, long nowMillis, Predicate<String> needsOtherFallback) {
+        hasAskedAgain |= topics.contains(topic);
         boolean fallbackIsTaken =
                 awaitingFallback(nowMillis).filter(needsOtherFallback).isPresent();
-        if (fallbackIsTaken || topics.size() == TOPICS_MAX || !topics.add(topic)) {
+        if (hasAskedAgain || fallbackIsTaken || topics.size() == TOPICS_MAX) {
             return false;
         }
+        topics.add(topic);
         latest = Optional.of(topic);
         latestMillis = nowMillis;
         return true;
     }
 
-    /** Frees the place of a topic that now exists. */
-    synchronized void onFound(String topic) {
-        topics.remove(topic);
+    /** Records that the client gets the topic's route. Returns whether it was last told that the topic is missing. */
+    synchronized boolean onRouteSent(String topic) {
+        return topics.remove(topic);
+    }
+
+    /** Records the consumer group of a retry topic, whose route every clustering push consumer queries. */
+    synchronized void onRetryTopicQueried(String group) {
+        consumerGroup = Optional.of(group);
+    }
+
+    synchronized Optional<String> consumerGroup() {
+        return consumerGroup;
     }
 
     /** Returns the topic for which a producer would now ask for the route of the placeholder topic. */
