@@ -16,6 +16,7 @@ import io.argosy.broker.state.pending.PendingMessage.State;
 import io.argosy.broker.state.pending.PendingMessageReader;
 import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
 import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.time.InstantSource;
 import java.util.List;
@@ -133,7 +134,10 @@ public record RecallProposer(
             if (isCanceled && recall.isPresent() && others.isPresent()) {
                 workers.execute(() -> recallElsewhere(
                         others.get(),
-                        state.topics().nameOf(topicId),
+                        state.topics()
+                                .topicIncludingDeleted(topicId)
+                                .map(TopicView::name)
+                                .orElse(""),
                         recall.get(),
                         error -> listener.accept(error.isEmpty() ? outcome : new Outcome.Rejected<>(error.get()))));
             } else {
