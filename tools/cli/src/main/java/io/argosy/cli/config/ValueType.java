@@ -84,15 +84,21 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
             },
             JsonDocuments.MAPPER::valueToTree);
 
-    /** A sorted set of permissions, each in the form of {@link AccessPermission#toString}. */
+    /**
+     * A sorted set of permissions, each in the form of {@link AccessPermission#toString}. Commas separate permissions, so a comma in the
+     * name of a consumer group or a transactional ID has a backslash before it.
+     */
     static final ValueType<List<String>> PERMISSIONS = new ValueType<>(
             true,
-            items -> splitAtCommas(items)
-                    .map(item -> parsePermission(item).toString())
+            items -> items.stream()
+                    .flatMap(item -> Stream.of(item.split("(?<!\\\\),", -1)))
+                    .map(item -> parsePermission(item.replace("\\,", ",")).toString())
                     .distinct()
                     .sorted()
                     .toList(),
-            JsonDocuments.MAPPER::valueToTree);
+            permissions -> JsonDocuments.MAPPER.valueToTree(permissions.stream()
+                    .map(permission -> permission.replace(",", "\\,"))
+                    .toList()));
 
     /** A sorted set of login rules. Each names its issuer, so that a change of the issuers cannot change its meaning. */
     static final ValueType<List<String>> LOGIN_RULES = new ValueType<>(

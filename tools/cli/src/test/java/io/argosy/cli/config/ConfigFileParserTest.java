@@ -193,6 +193,21 @@ final class ConfigFileParserTest {
     }
 
     @Test
+    void commaInAnExportedNameDoesNotBeginAnotherPermission() throws IOException {
+        for (String group : List.of("my group, #1: x", "x, manage cluster", "a\\,b")) {
+            List<String> granted = List.of("kafka-read group:" + group);
+            var sections = JsonDocuments.newObject();
+            sections.putObject("users")
+                    .putObject("u")
+                    .set("permissions", ValueType.PERMISSIONS.formatter().apply(granted));
+
+            assertThat(parse(ConfigYamlWriter.write(sections), false)).contains("permissions=" + granted);
+        }
+        assertThat(ValueType.PERMISSIONS.parser().apply(List.of("publish topic:a, manage cluster")))
+                .containsExactly("manage cluster", "publish topic:a");
+    }
+
+    @Test
     void sizeNestingAndAliasExpansionAreBounded() {
         StringBuilder aliases = new StringBuilder("x-0: &a0 {}\n");
         for (int i = 1; i <= 12; i++) {
