@@ -417,6 +417,7 @@ final class BrokerListenerWiring {
                         .setUsersLocked(!replica.authorizer.table().canVerifySignatures()))
                 .setChecksUsers(!replica.authorizer.table().isAccessControlOff())
                 .addAllManagedByAll(replica.authorizer.resourcesManagedByAllUsers())
+                .addAllKafkaChangesByAll(replica.authorizer.kafkaChangesAllowedToAllUsers())
                 .addAllOlderSecrets(replica.authorizer.oldSecretsInUse())
                 .addAllPassedProducers(clientServer
                         .forwardedProducers()

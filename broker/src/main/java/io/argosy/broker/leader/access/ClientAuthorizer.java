@@ -65,7 +65,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private final LongSupplier nanoClock;
     private final MissingPermissionTracker missingPermissionTracker;
     private volatile AccessTable table = AccessTable.NONE;
-    private volatile List<String> resourcesManagedByAllUsers = List.of();
+    private volatile List<Grant> grantsToAllUsers = List.of();
 
     /** When each user's old secret, which is still valid during a rotation, last signed a request here. */
     private final Map<String, Long> oldSecretLastUsedNanos = new ConcurrentHashMap<>();
@@ -117,10 +117,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                             .filter(user -> user.getSecretsCount() > 1)
                             .map(User::getName)
                             .toList());
-            resourcesManagedByAllUsers = content.getGrantsList().stream()
-                    .filter(grant -> grant.getUser().equals(AccessTable.WILDCARD_USER)
-                            && grant.getAction() == GrantedAction.GRANTED_ACTION_MANAGE)
-                    .map(Grant::getResource)
+            grantsToAllUsers = content.getGrantsList().stream()
+                    .filter(grant -> grant.getUser().equals(AccessTable.WILDCARD_USER))
                     .toList();
         } catch (InvalidProtocolBufferException e) {
             log.error(
@@ -154,7 +152,21 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     /** Returns the resources on which all users were granted the manage permission, which is usually a mistake. */
     public List<String> resourcesManagedByAllUsers() {
-        return resourcesManagedByAllUsers;
+        return grantsToAllUsers.stream()
+                .filter(grant -> grant.getAction() == GrantedAction.GRANTED_ACTION_MANAGE)
+                .map(Grant::getResource)
+                .toList();
+    }
+
+    /** Like {@link #resourcesManagedByAllUsers}, for the operations of Kafka's ACLs. Each result is an action and its resource. */
+    public List<String> kafkaChangesAllowedToAllUsers() {
+        List<String> permissions = new ArrayList<>();
+        for (Grant grant : grantsToAllUsers) {
+            Action.of(grant.getAction())
+                    .filter(action -> action.isKafkaOperation() && action.allowsChanges())
+                    .ifPresent(action -> permissions.add(action.label() + " " + grant.getResource()));
+        }
+        return permissions;
     }
 
     /**

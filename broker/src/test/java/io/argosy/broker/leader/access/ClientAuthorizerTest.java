@@ -11,6 +11,8 @@ import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.User;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -25,6 +27,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -38,11 +41,12 @@ class ClientAuthorizerTest {
     private static final String SECRET = "s3cret";
     private static final String SIGNED_TEXT = "20260131T120000Z";
 
-    private static ClientAuthorizer authorizerInMode(AccessMode mode) {
+    private static ClientAuthorizer authorizerInMode(AccessMode mode, Grant... grants) {
         SecureRandom random = new SecureRandom();
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings content = ClusterSettings.newBuilder()
                 .setAccess(mode)
+                .addAllGrants(List.of(grants))
                 .addAllLockedKeys(cipher.wrapKey(CLUSTER, random))
                 .addUsers(User.newBuilder().setName("shop").addSecrets(cipher.encrypt(SECRET.getBytes(UTF_8), random)))
                 .build();
@@ -76,6 +80,26 @@ class ClientAuthorizerTest {
             throws GeneralSecurityException {
         return authorizer.authenticate(
                 "shop", copyFromUtf8(SIGNED_TEXT), Base64.getEncoder().encodeToString(signature(secret)), operator);
+    }
+
+    @Test
+    void changesThatAllUsersMayMakeAreListed() {
+        ClientAuthorizer authorizer = authorizerInMode(
+                AccessMode.ACCESS_MODE_ON,
+                grantToAll(GrantedAction.GRANTED_ACTION_MANAGE, "topic:a"),
+                grantToAll(GrantedAction.GRANTED_ACTION_KAFKA_ALL, "topic:b*"),
+                grantToAll(GrantedAction.GRANTED_ACTION_KAFKA_READ, "topic:c"));
+
+        assertThat(authorizer.resourcesManagedByAllUsers()).containsExactly("topic:a");
+        assertThat(authorizer.kafkaChangesAllowedToAllUsers()).containsExactly("kafka-all topic:b*");
+    }
+
+    private static Grant grantToAll(GrantedAction action, String resource) {
+        return Grant.newBuilder()
+                .setUser("*")
+                .setAction(action)
+                .setResource(resource)
+                .build();
     }
 
     /** A long poll is authorized again when a message arrives, and access control may be on by then. */

@@ -69,6 +69,10 @@ public record AccessPermission(Action action, Resource resource, String name, bo
             return this == MANAGE || this == KAFKA_ALL || isKafkaChange();
         }
 
+        boolean allowsSendsOrReads() {
+            return includes(PUBLISH) || includes(SUBSCRIBE);
+        }
+
         /** Returns whether this is an operation of Kafka's ACLs. */
         public boolean isKafkaOperation() {
             return compareTo(MANAGE) > 0;

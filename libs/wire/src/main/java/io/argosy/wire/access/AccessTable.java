@@ -66,8 +66,7 @@ public final class AccessTable {
         }
 
         void add(AccessPermission permission, List<String> isolated) {
-            if (permission.resource() == Resource.TOPIC
-                    && (permission.action() == Action.PUBLISH || permission.action() == Action.SUBSCRIBE)) {
+            if (permission.resource() == Resource.TOPIC && permission.action().allowsSendsOrReads()) {
                 String prefix = Namespaces.prefixOf(permission.name());
                 namespaces.add(isolated.contains(prefix) ? prefix : "");
                 if (permission.name().isEmpty()) {

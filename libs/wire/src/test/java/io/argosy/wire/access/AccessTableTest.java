@@ -409,4 +409,14 @@ class AccessTableTest {
         assertThat(String.join(";", allowed)).isEqualTo(expected);
         assertThat(tenants.onlyNamespaceOf("shop")).isEqualTo(namespace);
     }
+
+    @ParameterizedTest
+    @CsvSource({"GRANTED_ACTION_KAFKA_READ", "GRANTED_ACTION_KAFKA_WRITE", "GRANTED_ACTION_KAFKA_ALL"})
+    void kafkaAclsConfineAUserToItsNamespace(GrantedAction action) {
+        var changed =
+                settings.toBuilder().clearGrants().addNamespaces("a").addGrants(grant("shop", action, "topic:a%*"));
+
+        assertThat(AccessTable.ofPermissions(changed.build()).onlyNamespaceOf("shop"))
+                .isEqualTo("a");
+    }
 }

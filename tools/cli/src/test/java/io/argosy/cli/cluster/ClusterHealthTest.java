@@ -153,6 +153,12 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void kafkaAclWithWhichEveryUserMayChangeTopicsIsReported() {
+        assertThatSingleLine(leaderNotes(leader().addKafkaChangesByAll("kafka-all topic:shop*")))
+                .contains("every user has the permission 'kafka-all topic:shop*'");
+    }
+
+    @Test
     void expiringCertificateIsReported() {
         EncryptionInfo.Builder ends = ENCRYPTED.toBuilder();
         long day = 86_400;

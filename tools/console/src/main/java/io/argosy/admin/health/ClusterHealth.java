@@ -3,6 +3,7 @@ package io.argosy.admin.health;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.KnownOutages;
 import io.argosy.admin.MissingTopicErrors;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.ClusterDescription;
@@ -178,6 +179,12 @@ public record ClusterHealth(List<HealthIssue> issues) {
                 .distinct()
                 .forEach(resource -> notes.add("every user may manage " + resource
                         + "; to undo this, run \"argosy acl revoke '*' manage '" + resource + "'\""));
+        observed.stream()
+                .flatMap(replica -> replica.status().stream())
+                .flatMap(status -> status.getKafkaChangesByAllList().stream())
+                .distinct()
+                .forEach(permission -> notes.add("every user has the permission '"
+                        + ControlCharEscaper.escape(permission) + "'; to undo this, delete that ACL of User:*"));
         return notes;
     }
 
