@@ -96,6 +96,19 @@ final class OrderedTopicsTest extends GrowingCluster {
     }
 
     @Test
+    @Order(1)
+    void formerHostRestoresItsCopyAfterTheFirstMessage() throws Exception {
+        createTopic("restored --ordered --queues 4 --groups 2");
+        awaitList("restored", BOTH);
+        runOk("g1", "produce restored --count 20");
+        runOk("g1", "topic delete restored --broker-group g2 --yes");
+
+        runOk("g1", "topic undelete restored --broker-group g2");
+
+        awaitList("restored", BOTH);
+    }
+
+    @Test
     @Order(2)
     void atomicSendUsesTheQueueOfItsKeyOrFails() {
         try (var client = client("g1");

@@ -76,7 +76,10 @@ final class TopicDryRunOutageTest extends GrowingCluster {
                 "topic undelete removed --replace",
                 "topic describe payments",
                 "topic alter payments --ttl 1h",
-                "raft status --broker-group g3"
+                "raft status --broker-group g3",
+                "raft log-level info --replica 1 --broker-group g3",
+                "topic create wide --broker-group g1,g3",
+                "topic create pinned --pin"
             })
     void commandThatNeedsTheMissingBrokerGroupFailsAtEveryEndpoint(String command) {
         for (Run run : List.of(run(command), runAtNameServer(command))) {
@@ -86,12 +89,17 @@ final class TopicDryRunOutageTest extends GrowingCluster {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cluster status", "topic list", "group list"})
+    @ValueSource(strings = {"cluster status", "topic list", "group list", "raft scrub", "raft features"})
     void overviewNamesTheMissingBrokerGroup(String command) {
         Run run = runAtNameServer(command);
 
         assertThat(run.exitCode()).as(run.err()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(run.out() + run.err()).contains("broker-group forget g3");
+    }
+
+    @Test
+    void reloadNamesTheMissingBrokerGroup() {
+        run("raft reload --all").assertErrContains("not reloaded: broker group g3 is down");
     }
 
     private Run runAtNameServer(String command) {
@@ -171,11 +179,14 @@ final class TopicDryRunOutageTest extends GrowingCluster {
 
     @Test
     @Order(Order.DEFAULT + 1)
-    void forgottenBrokerGroupIsNoLongerNeeded() {
+    void forgottenBrokerGroupIsNoLongerNeeded() throws IOException {
         runAtNameServer("broker-group forget g3 --yes").assertSucceeded().assertErrContains("--reset-queue-list");
         runAtNameServer("export").assertSucceeded().assertOutContains("local");
 
         awaitCommand().untilAsserted(() -> assertThat(replicaCounts()).containsExactly("1", "1"));
+        runOk("g1", "topic alter partial --unpin --dry-run");
+        assertThat(runForJsonField("topic alter partial --unpin --yes", "pinned"))
+                .isEqualTo("false");
     }
 
     @Test

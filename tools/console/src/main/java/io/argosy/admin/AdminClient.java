@@ -334,10 +334,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
-        if (KnownOutages.isAbsent(group)) {
-            throw CommandFailure.unreachable(KnownOutages.absenceText(group));
-        }
-        List<Replica> order = new ArrayList<>(group.replicas());
+        List<Replica> order = new ArrayList<>(KnownOutages.replicasOf(group));
         order.removeIf(replica -> transport.address(replica).isEmpty());
         Set<Replica> skipped = isDown(group) ? replicasToSkip(order) : Set.of();
         if (!skipped.isEmpty() && skipped.containsAll(order)) {

@@ -31,6 +31,14 @@ public final class KnownOutages {
         return group.replicas().isEmpty();
     }
 
+    /** Returns the replicas of a broker group. Fails if it is {@linkplain #isAbsent absent}, so that no command skips it silently. */
+    public static List<Replica> replicasOf(Group group) {
+        if (isAbsent(group)) {
+            throw CommandFailure.unreachable(absenceText(group));
+        }
+        return group.replicas();
+    }
+
     /** Explains an {@linkplain #isAbsent absent} broker group to an operator. */
     public static String absenceText(Group group) {
         return "broker group " + group.name()

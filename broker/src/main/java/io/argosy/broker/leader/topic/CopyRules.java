@@ -34,7 +34,7 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     void admit(TopicCopy wanted) {
         requireNoConflictingClaim(wanted);
         for (var other : others.byHost().entrySet()) {
-            Optional<String> reason = conflict(wanted, other.getValue()).or(this::reasonNotToBecomeHost);
+            Optional<String> reason = conflict(wanted, other.getValue()).or(this::reasonNotToBecomeSecondHost);
             if (reason.isPresent()) {
                 throw conflictWith(other.getKey(), reason.get());
             }
@@ -43,6 +43,17 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
             requireReachable(others.unreachable());
         } else if (!wanted.isPlain()) {
             requireReachable(others.absent());
+        }
+    }
+
+    /** Requires that a new copy moves no key. Tools create an ordered topic host by host, so it gains hosts until its first message. */
+    void requireNoOrderedMessages() {
+        for (var other : others.reports().entrySet()) {
+            boolean isOrdered =
+                    other.getValue().copy().filter(TopicCopy::ordered).isPresent();
+            if (isOrdered && other.getValue().hasHadMessages() && ResourceNames.creatableBySend(name)) {
+                throw conflictWith(other.getKey(), OrderedTopics.fixedHostsText(name));
+            }
         }
     }
 
@@ -140,21 +151,8 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 : Optional.of("topic " + name + " is of type " + typeOf(other) + ", not " + typeOf(wanted));
     }
 
-    /** Tools create an ordered topic host by host, so it gains hosts until its first message. */
-    private Optional<String> reasonNotToBecomeHost() {
-        if (local.isPresent() || !ResourceNames.creatableBySend(name)) {
-            return Optional.empty();
-        }
-        for (TopicReport report : others.reports().values()) {
-            if (report.hasHadMessages()
-                    && report.copy()
-                            .filter(copy ->
-                                    copy.ordered() && copy.partitionMap().isEmpty())
-                            .isPresent()) {
-                return Optional.of(OrderedTopics.fixedHostsText(name));
-            }
-        }
-        if (others.byHost().size() != 1) {
+    private Optional<String> reasonNotToBecomeSecondHost() {
+        if (others.byHost().size() != 1 || local.isPresent() || !ResourceNames.creatableBySend(name)) {
             return Optional.empty();
         }
         return others.reports().values().stream()

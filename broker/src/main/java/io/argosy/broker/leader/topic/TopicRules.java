@@ -95,6 +95,9 @@ public final class TopicRules {
             TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
             new CopyRules(name, local, rivals).admit(copy);
         }
+        if (local.isEmpty()) {
+            copyRules().requireNoOrderedMessages();
+        }
         throwIfPresent(INVALID, ResourceNames.topicNameError(name));
         if (change.source() == Source.SPREAD) {
             requireFeature(Feature.SETTINGS_SYNC);

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.Message;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.Members.Member;
 import io.argosy.broker.leader.cluster.PartError;
 import io.argosy.broker.leader.cluster.PartitionMapOwner;
 import io.argosy.broker.leader.topic.TopicPlan;
@@ -118,8 +119,12 @@ record PartitionMapHandler(AdminDependencies broker, InstantSource clock) {
             if (!orphan && !owns(part)) {
                 return send(call, dryRun ? List.of() : List.of(map.owner()), method, group -> unpin);
             }
-            var checks = PartError.asDryRun(
-                    send(call, orphan || force ? List.of() : map.groups(), method, group -> preview));
+            List<String> otherHosts = cluster().members().list().stream()
+                    .map(Member::name)
+                    .filter(map.groups()::contains)
+                    .toList();
+            var checks =
+                    PartError.asDryRun(send(call, orphan || force ? List.of() : otherHosts, method, group -> preview));
             Predicate<String> isNeeded = group -> !orphan && map.groups().contains(group);
             return checks.thenCompose(done -> dryRun ? maps().checkAvailable(isNeeded) : maps().unpin(part));
         });

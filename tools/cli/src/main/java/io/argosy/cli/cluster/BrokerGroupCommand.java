@@ -317,8 +317,8 @@ public final class BrokerGroupCommand extends ParentCommand {
                 awaitRemovalFromMembers(admin);
             }
             connection.printNote("note: ordered topics and partition maps keep the queues of " + name
-                    + ", so that no key moves. Start a new broker group of this name, or give up those queues with"
-                    + " 'argosy topic alter' and --reset-queue-list or --unpin");
+                    + ", so that no key moves. To give up those queues, run"
+                    + " 'argosy topic alter' with --reset-queue-list or --unpin");
             connection.printOneLineResult(
                     "BrokerGroupForgotten", JsonDocuments.newObject().put("name", name), "forgot broker group " + name);
         }

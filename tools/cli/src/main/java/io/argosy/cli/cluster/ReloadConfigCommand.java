@@ -6,6 +6,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.health.Machines;
@@ -84,7 +85,12 @@ final class ReloadConfigCommand extends ClusterClientCommand implements Callable
         try (AdminClient admin = connection.openAdminClient()) {
             List<Group> groups = brokerGroup.fanOut(connection::printNote).groups(admin);
             if (id == 0) {
-                return reloadSeveral(admin, select(admin, groups));
+                int exitCode = reloadSeveral(admin, select(admin, groups));
+                List<Group> absent =
+                        groups.stream().filter(KnownOutages::isAbsent).toList();
+                absent.forEach(
+                        group -> connection.printNote("warning: not reloaded: " + KnownOutages.absenceText(group)));
+                return exitCode == CliExitCodes.OK && !absent.isEmpty() ? CliExitCodes.NOT_REACHABLE : exitCode;
             }
             reloadOne(admin, AdminClient.requireSingleGroup(groups));
             return CliExitCodes.OK;

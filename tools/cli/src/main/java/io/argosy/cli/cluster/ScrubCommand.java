@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.ParallelRequests;
 import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.JsonDocuments;
@@ -95,7 +96,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     private record ScrubResults(Map<Integer, ScrubResponse> responses, Map<Integer, String> failures) {}
 
     private ScrubResults scrub(AdminClient admin, Group group, String label) {
-        List<Replica> selected = group.replicas().stream()
+        List<Replica> selected = KnownOutages.replicasOf(group).stream()
                 .filter(replica -> id == 0 || replica.replicaId() == id)
                 .toList();
         CommandFailure.rejectIfPresent(

@@ -3,6 +3,7 @@ package io.argosy.cli.cluster;
 import com.google.protobuf.Message;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.cli.connection.SingleBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
@@ -24,7 +25,7 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
     int id;
 
     static Replica replica(Group group, int id) {
-        return group.replicas().stream()
+        return KnownOutages.replicasOf(group).stream()
                 .filter(replica -> replica.replicaId() == id)
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.rejected("broker group " + group.name() + " has no replica " + id

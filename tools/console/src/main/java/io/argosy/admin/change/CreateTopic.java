@@ -85,8 +85,11 @@ public record CreateTopic(
 
     private ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut, boolean pinned) {
         TopicType type = settings.getType();
-        // The brokers know which topics an absent broker group had, and let an operator replace its FIFO topics.
-        List<Group> candidates = AdminClient.withoutAbsent(fanOut.groups(admin));
+        List<Group> candidates = fanOut.groups(admin);
+        if (!pinned && hostCount(fanOut, candidates) == 1) {
+            // The brokers know which topics an absent broker group had, and let an operator replace its FIFO topics.
+            candidates = AdminClient.withoutAbsent(candidates);
+        }
         List<Group> targets = targetGroups(admin, fanOut, candidates, pinned);
         fanOut.ignoreUnreachable();
         admin.requireSupported(FeatureLevelCheck.of(request(0)), targets);
@@ -168,6 +171,9 @@ public record CreateTopic(
         }
         List<Group> takers = BrokerGroupChooser.candidatesForTopic(
                 name, found.stream().map(GroupResult::group).toList());
+        if (pinned) {
+            fanOut.requireAllAvailable("may already have the topic", "or create the topic without --pin");
+        }
         if (singleHost.isPresent() || takers.size() < count) {
             fanOut.requireAllAvailable(singleHost
                     .map(reason -> "may already have the topic, and " + reason)
@@ -193,7 +199,6 @@ public record CreateTopic(
     /** The first broker group owns the partition map, and creates the other parts. */
     private List<GroupResult<CreateTopicResponse>> createParts(
             AdminClient admin, BrokerGroupFanOut fanOut, List<Group> hosts) {
-        fanOut.requireAllAvailable("may already have the topic", "or create the topic without --pin");
         var request = request(queueCount == null ? 0 : queueCount).toBuilder()
                 .addAllPartitionGroups(BrokerGroupChooser.names(hosts))
                 .build();

@@ -3,6 +3,7 @@ package io.argosy.admin.query;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.KnownOutages;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
@@ -52,6 +53,9 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> all = admin.groups();
+        all.stream()
+                .filter(KnownOutages::isAbsent)
+                .forEach(group -> fanOut.printNote("warning: " + KnownOutages.absenceText(group)));
         List<Row> rows = all.stream()
                 .map(group ->
                         new Row(group, group.leaving() ? drainStatus(group, all, admin, fanOut) : Optional.empty()))

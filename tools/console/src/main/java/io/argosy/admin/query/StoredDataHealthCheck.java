@@ -249,8 +249,8 @@ final class StoredDataHealthCheck {
                     topic,
                     "The partitions of topic " + topic + " in broker group " + String.join(", ", missing)
                             + " are missing.",
-                    "Start or restore that broker group. If it is permanently lost, run 'argosy broker-group forget', and start a new"
-                            + " broker group of its name. If it is running, the log of the topic's owner says why it cannot create them.",
+                    "Start or restore that broker group. If it is permanently lost, run 'argosy broker-group forget'; then start a new"
+                            + " broker group of its name, or unpin the topic. If it is running, the log of the topic's owner says why it cannot create them.",
                     JsonDocuments.newObject().put("brokerGroups", String.join(",", missing))));
         }
     }
