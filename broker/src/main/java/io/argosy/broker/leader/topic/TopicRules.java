@@ -91,7 +91,7 @@ public final class TopicRules {
         TopicCopy copy = change.copy();
         if (change.source() == Source.AUTOMATIC) {
             copyRules().requireUnusedName();
-        } else if (change.source() == Source.SPREAD || local.isEmpty()) {
+        } else if (change.claim(local).isPresent()) {
             TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
             new CopyRules(name, local, rivals).admit(copy);
         }

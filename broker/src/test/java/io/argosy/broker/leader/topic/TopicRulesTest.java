@@ -77,6 +77,15 @@ class TopicRulesTest {
         }
     }
 
+    /** A broker group that has just joined is absent until this one hears of it from a name server. */
+    @Test
+    void creationOfAMapLeavesAbsentBrokerGroupsToTheSurveyOfItsOwner() {
+        var others = new TopicCopies("g1", new TreeMap<>(), List.of("g2"), List.of(), Optional.empty(), List.of("g2"));
+        var mapped = new Create(TOPIC, settings(TopicType.FIFO, 2), Source.OPERATOR, List.of("g1"));
+
+        assertThat(plan(mapped, others)).isInstanceOf(Accepted.class);
+    }
+
     @Test
     void broadcastForAnExistingCopyDoesNotNeedAnAbsentHost() {
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
