@@ -64,12 +64,19 @@ class FeatureCombinationTest {
         }
     }
 
+    private static int seedsOfOneBrokerGroup() {
+        if (LongRun.RELEASE) {
+            return 70;
+        }
+        return LongRun.ENABLED ? 32 : 1;
+    }
+
     static Stream<Arguments> seeds() {
         int first = Integer.getInteger("argosy.firstSeed", 1);
         String only = System.getProperty("argosy.layout");
         Stream<Layout> layouts = only == null ? Stream.of(Layout.values()) : Stream.of(Layout.valueOf(only));
         return layouts.flatMap(each -> {
-            int count = (LongRun.ENABLED ? 70 : 1) / (each.isMapped() ? 4 : 1);
+            int count = seedsOfOneBrokerGroup() / (each.isMapped() ? 4 : 1);
             return IntStream.range(first, first + Integer.getInteger("argosy.seeds", count))
                     .mapToObj(seed -> Arguments.of(each, seed));
         });
