@@ -64,6 +64,11 @@ public record AccessPermission(Action action, Resource resource, String name, bo
             return this == KAFKA_CREATE || this == KAFKA_DELETE || this == KAFKA_ALTER || this == KAFKA_ALTER_CONFIGS;
         }
 
+        /** Returns the action needed on a consumer group for this one on its topics. Kafka's Delete on a group deletes no messages. */
+        private Action onOwnerOfTopic() {
+            return this == KAFKA_DELETE || this == KAFKA_ALTER || this == KAFKA_ALTER_CONFIGS ? MANAGE : this;
+        }
+
         /** Returns whether this action allows creating, changing or deleting its resource on request. */
         public boolean allowsChanges() {
             return this == MANAGE || this == KAFKA_ALL || isKafkaChange();
@@ -141,14 +146,17 @@ public record AccessPermission(Action action, Resource resource, String name, bo
             // Consumers publish failed messages to their consumer group's retry topic. So the permission to consume as
             // that group also allows publishing there.
             return new AccessPermission(
-                    action == Action.PUBLISH ? Action.SUBSCRIBE : action,
+                    action == Action.PUBLISH ? Action.SUBSCRIBE : action.onOwnerOfTopic(),
                     Resource.GROUP,
                     name.substring(ResourceNames.RETRY_PREFIX.length()),
                     false);
         }
         return resource == Resource.TOPIC && ResourceNames.isDlqTopic(name)
                 ? new AccessPermission(
-                        action, Resource.GROUP, name.substring(ResourceNames.DEAD_LETTER_PREFIX.length()), false)
+                        action.onOwnerOfTopic(),
+                        Resource.GROUP,
+                        name.substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
+                        false)
                 : new AccessPermission(action, resource, name, false);
     }
 

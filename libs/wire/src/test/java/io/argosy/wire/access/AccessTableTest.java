@@ -411,6 +411,27 @@ class AccessTableTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"GRANTED_ACTION_KAFKA_DELETE, false", "GRANTED_ACTION_KAFKA_ALL, false", "GRANTED_ACTION_MANAGE, true"})
+    void onlyManageOnAConsumerGroupChangesItsTopics(GrantedAction granted, boolean isAllowed) {
+        AccessTable table = AccessTable.ofPermissions(settings.toBuilder()
+                .clearGrants()
+                .addGrants(grant("shop", granted, "group:billing"))
+                .build());
+
+        for (var action : List.of(
+                AccessPermission.Action.KAFKA_DELETE,
+                AccessPermission.Action.KAFKA_ALTER,
+                AccessPermission.Action.KAFKA_ALTER_CONFIGS)) {
+            for (String topic : List.of("%DLQ%billing", "%RETRY%billing")) {
+                assertThat(table.allows(
+                                "shop", AccessPermission.forAction(action, AccessPermission.Resource.TOPIC, topic)))
+                        .as("%s %s", action, topic)
+                        .isEqualTo(isAllowed);
+            }
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"GRANTED_ACTION_KAFKA_READ", "GRANTED_ACTION_KAFKA_WRITE", "GRANTED_ACTION_KAFKA_ALL"})
     void kafkaAclsConfineAUserToItsNamespace(GrantedAction action) {
         var changed =
