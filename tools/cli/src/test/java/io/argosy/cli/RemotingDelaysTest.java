@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.BrokerInternals;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
@@ -213,6 +214,29 @@ final class RemotingDelaysTest extends GrowingCluster {
             }
         }
         assertThat(pendingHours("local")).isEmpty();
+    }
+
+    @Test
+    @Order(11)
+    void recallInADeletedTopicAlsoNeedsEveryHost() throws Exception {
+        sendAttempt("g2", "deleted");
+        String handle = sendAttempt("g1", "deleted");
+        runOk("g1", "topic delete timeouts --yes");
+        var survey = BrokerInternals.brokerGroupsOf(requireNonNull(brokers.get("g1")))
+                .survey();
+        assertThat(survey.get().mayHost("g2", "timeouts")).isFalse();
+        kill("g2", "g1");
+
+        Run rejected = run("g1", "timer recall --timeout 3s", handle);
+        assertThat(rejected.exitCode()).isNotZero();
+        rejected.assertErrContains("broker group g2 does not respond");
+        start(2);
+        awaitAllLeaders();
+        runOk("g1", "timer recall", handle);
+        runOk("g1", "topic undelete timeouts");
+
+        assertThat(runForJson("timer list timeouts").findValuesAsText("messageId"))
+                .containsExactly("kept");
     }
 
     private String sendAttempt(String group, String id) throws IOException {

@@ -131,13 +131,11 @@ public record RecallProposer(
             boolean isCanceled = outcome instanceof Outcome.Done<CancelResult> done
                     && (done.result() == CancelResult.DONE || done.result() == CancelResult.AGAIN);
             Optional<BrokerGroupCluster> others = cluster.get().filter(found -> !found.isAlone());
-            if (isCanceled && recall.isPresent() && others.isPresent()) {
+            Optional<TopicView> topic = state.topics().topicIncludingDeleted(topicId);
+            if (isCanceled && recall.isPresent() && others.isPresent() && topic.isPresent()) {
                 workers.execute(() -> recallElsewhere(
                         others.get(),
-                        state.topics()
-                                .topicIncludingDeleted(topicId)
-                                .map(TopicView::name)
-                                .orElse(""),
+                        topic.get(),
                         recall.get(),
                         error -> listener.accept(error.isEmpty() ? outcome : new Outcome.Rejected<>(error.get()))));
             } else {
@@ -147,7 +145,7 @@ public record RecallProposer(
     }
 
     private static void recallElsewhere(
-            BrokerGroupCluster cluster, String topic, Recall recall, Consumer<Optional<BrokerError>> listener) {
+            BrokerGroupCluster cluster, TopicView topic, Recall recall, Consumer<Optional<BrokerError>> listener) {
         CompletableFuture<Optional<BrokerError>> firstError = CompletableFuture.completedFuture(Optional.empty());
         for (Members.Member member : cluster.members().list()) {
             firstError = firstError.thenCombine(
@@ -158,10 +156,10 @@ public record RecallProposer(
 
     /** Every running member is asked, because the last reports omit a new topic. They only decide whether a failure matters. */
     private static CompletableFuture<Optional<BrokerError>> recallIn(
-            BrokerGroupCluster cluster, Members.Member member, String topic, Recall recall) {
+            BrokerGroupCluster cluster, Members.Member member, TopicView topic, Recall recall) {
         return member.address()
                 .map(address -> cluster.network()
-                        .recallCopies(address, topic, recall)
+                        .recallCopies(address, topic.name(), recall)
                         .handle((done, failure) -> failure == null))
                 .orElseGet(() -> CompletableFuture.completedFuture(false))
                 .thenApply(confirmed -> confirmed || !mayHost(cluster, member.name(), topic)
@@ -169,9 +167,11 @@ public record RecallProposer(
                         : unconfirmedBy(member));
     }
 
-    private static boolean mayHost(BrokerGroupCluster cluster, String member, String topic) {
-        return cluster.view().mayHost(member, topic)
-                || cluster.members().nameServers().placements(topic).stream()
+    /** Reports and routes omit deleted topics. */
+    private static boolean mayHost(BrokerGroupCluster cluster, String member, TopicView topic) {
+        return topic.isDeleted()
+                || cluster.view().mayHost(member, topic.name())
+                || cluster.members().nameServers().placements(topic.name()).stream()
                         .anyMatch(place -> place.group().name().equals(member));
     }
 
