@@ -123,7 +123,7 @@ final class OffsetCopyLoader {
                     if (failure instanceof CompletionException && failure.getCause() instanceof BrokerError) {
                         log.debug("cannot update the offset copy; retrying uuid={}", host, failure);
                     } else if (failure != null) {
-                        log.warn("cannot update the offset copy; retrying uuid={}", host, failure);
+                        log.warn("cannot update the offset copy; retrying uuid={} reason={}", host, failure.toString());
                     }
                     return null;
                 },
