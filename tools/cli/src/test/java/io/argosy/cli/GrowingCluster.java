@@ -13,6 +13,7 @@ import io.argosy.client.ClusterDescription;
 import io.argosy.embedded.topology.InJvmRunner;
 import io.argosy.embedded.topology.Topology;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +67,17 @@ abstract class GrowingCluster {
             runner.start(group, 1);
         }
         brokers.put(group, runner.broker(group, 1));
+    }
+
+    /** Starts an empty broker group under the name of one that was killed. */
+    final void replace(String group) throws Exception {
+        Files.move(directory.resolve(group), directory.resolve("lost"));
+        start(Integer.parseInt(group.substring(1)));
+        awaitCommand()
+                .ignoreExceptions()
+                .untilAsserted(() ->
+                        requireNonNull(brokers.get(group)).node().bootstrap().get());
+        awaitAllLeaders();
     }
 
     /** The name server forgets the broker groups that are down. */

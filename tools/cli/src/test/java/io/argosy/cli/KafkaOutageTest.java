@@ -12,7 +12,6 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.offsetcopy.OffsetCopyTable;
 import io.argosy.embedded.topology.Topology;
 import io.argosy.wire.testing.LongRun;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -333,14 +332,6 @@ final class KafkaOutageTest extends GrowingCluster {
 
     private Broker broker(String group) {
         return Objects.requireNonNull(brokers.get(group));
-    }
-
-    private void replace(String group) throws Exception {
-        Files.move(directory.resolve(group), directory.resolve("lost"));
-        start(Integer.parseInt(group.substring(1)));
-        await().ignoreExceptions()
-                .untilAsserted(() -> broker(group).node().bootstrap().get());
-        awaitAllLeaders();
     }
 
     private KafkaConsumer<String, String> running(String protocol) {

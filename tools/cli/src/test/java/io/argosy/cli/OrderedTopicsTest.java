@@ -182,4 +182,23 @@ final class OrderedTopicsTest extends GrowingCluster {
         awaitStoredHosts("orders", 0);
         awaitList("orders", BOTH.subList(0, 2));
     }
+
+    @Test
+    @Order(7)
+    void replacedHostStaysInTheListAndCanCreateItsQueuesAgain() throws Exception {
+        createTopic("ledger --ordered --queues 4 --groups 2");
+        awaitList("ledger", BOTH);
+        awaitStoredHosts("ledger", 1);
+        runOk("g1", "produce ledger --count 20");
+        kill("g2", "g1");
+        runOk("g1", "broker-group forget g2 --yes");
+
+        replace("g2");
+
+        assertThat(ProducerQueueList.from(nameServerAddress(), "ledger")).isEqualTo(BOTH);
+        assertThat(ProducerQueueList.from(address("g1"), "ledger")).isEqualTo(BOTH);
+        createTopic("ledger --ordered --queues 2 --broker-group g2");
+        awaitList("ledger", BOTH);
+        assertThat(sumQueueField("ledger", "")).containsOnlyKeys("g1", "g2");
+    }
 }

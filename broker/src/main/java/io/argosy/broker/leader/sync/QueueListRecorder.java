@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.sync;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster.Dependencies;
@@ -141,8 +142,25 @@ public final class QueueListRecorder {
         return OrderedTopics.allHosts(registered, routes.remoteBrokerGroups()).stream()
                 .filter(host -> known.contains(host.group().name()))
                 .limit(OTHER_HOSTS_MAX)
-                .map(OrderedTopics::toStored)
+                .map(host -> OrderedTopics.toStored(host).toBuilder()
+                        .setGroupUuid(uuidToStore(topic, host.group()))
+                        .build())
                 .toList();
+    }
+
+    /** A host that has not registered the topic keeps its stored UUID. */
+    private ByteString uuidToStore(TopicView topic, RouteSource.BrokerGroup host) {
+        if (!topic.isOrdered() || !state.features().isOn(Feature.ORDERED_HOST_UUIDS)) {
+            return ByteString.EMPTY;
+        }
+        if (host.groupUuid().isEmpty()) {
+            for (QueueList.OtherHost stored : toProto(topic.queueList()).getOtherHostsList()) {
+                if (stored.getGroup().equals(host.name())) {
+                    return stored.getGroupUuid();
+                }
+            }
+        }
+        return OrderedTopics.storedUuidOf(host);
     }
 
     public static QueueList toProto(StoredQueueList list) {

@@ -48,6 +48,13 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
 
     /** Requires that a new copy moves no key. Tools create an ordered topic host by host, so it gains hosts until its first message. */
     void requireNoOrderedMessages() {
+        boolean isInQueueList = others.routes().stream()
+                .flatMap(route -> route.queueList().getOtherHostsList().stream())
+                .anyMatch(host -> host.getGroup().equals(others.ownGroup()));
+        if (isInQueueList) {
+            // This broker group has replaced a host.
+            return;
+        }
         for (var other : others.reports().entrySet()) {
             boolean isOrdered =
                     other.getValue().copy().filter(TopicCopy::ordered).isPresent();

@@ -243,8 +243,14 @@ public final class TopicRules {
                 || others.unreachable().contains(map.owner());
         boolean isIntact = hasOwner && copies.values().stream().allMatch(copy -> copy.isPartOf(map));
         if (isIntact && part.isCompacted() && map.groups().size() > 1) {
+            boolean hasLostPart = copies.size() + others.unreachable().size() + 1
+                    < map.groups().size();
             throw new Rejection(
-                    PRECONDITION, "a compacted topic with partitions on several broker groups cannot be unpinned");
+                    PRECONDITION,
+                    "a compacted topic with partitions on several broker groups cannot be unpinned"
+                            + (hasLostPart
+                                    ? "; to get its missing partitions back, start a new broker group with the name of the lost one"
+                                    : ""));
         }
     }
 

@@ -271,7 +271,9 @@ public enum Feature {
     /** The permanent deletion of a topic evicts its deduplication rows. An older replica would keep them until they expire. */
     SEQUENCE_PURGES(23, "a purged topic frees the deduplication state of its producers"),
     /** A replacement stores a restore point. An older replica would not store it, and would misread it in a snapshot. */
-    REPLACEMENT_POINTS(23, "running consumers read a replacement of a lost broker group from its start");
+    REPLACEMENT_POINTS(23, "running consumers read a replacement of a lost broker group from its start"),
+    /** The stored hosts of an ordered topic have UUIDs. An older leader would drop a host that was replaced. */
+    ORDERED_HOST_UUIDS(23, "an ordered topic keeps the queues of a replaced broker group");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -1,5 +1,6 @@
 package io.argosy.wire.route;
 
+import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.PartitionMapInfo;
 import io.argosy.proto.v1.QueueList;
 import io.argosy.proto.v1.TopicRoute;
@@ -49,18 +50,29 @@ public final class OrderedTopics {
 
     /**
      * Adds the stored hosts to the registered ones. An available broker group that has not registered the topic is no
-     * longer a host.
+     * longer a host, unless it has replaced the stored one.
      */
     public static List<TopicQueues> allHosts(List<TopicQueues> registered, List<BrokerGroup> groups) {
         Map<String, TopicQueues> byName = new TreeMap<>();
         for (TopicQueues host : registered) {
-            host.queueList()
-                    .getOtherHostsList()
-                    .forEach(other -> byName.put(other.getGroup(), fromStored(other, host)));
+            for (QueueList.OtherHost other : host.queueList().getOtherHostsList()) {
+                if (groups.stream().noneMatch(group -> group.available() && isSameGroup(other, group))) {
+                    byName.put(other.getGroup(), fromStored(other, host));
+                }
+            }
         }
-        groups.stream().filter(BrokerGroup::available).map(BrokerGroup::name).forEach(byName::remove);
         registered.forEach(host -> byName.put(host.group().name(), host));
         return List.copyOf(byName.values());
+    }
+
+    private static boolean isSameGroup(QueueList.OtherHost stored, BrokerGroup group) {
+        return stored.getGroup().equals(group.name())
+                && (stored.getGroupUuid().isEmpty() || stored.getGroupUuid().equals(storedUuidOf(group)));
+    }
+
+    /** Returns empty bytes if the broker group has no UUID, as one that is only known from a stored list. */
+    public static ByteString storedUuidOf(BrokerGroup group) {
+        return group.groupUuid().map(DescribeClusterService::uuidToBytes).orElse(ByteString.EMPTY);
     }
 
     public static QueueList.OtherHost toStored(TopicQueues host) {
