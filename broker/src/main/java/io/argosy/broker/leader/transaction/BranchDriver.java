@@ -110,6 +110,9 @@ public final class BranchDriver {
         private final AtomicBoolean finishing = new AtomicBoolean();
         private volatile boolean split;
 
+        /** Whether the branch may still be open in a participant that was replaced or forgotten, but is running. */
+        private volatile boolean mayHaveMissedBranch;
+
         Delivery(DistributedTransaction ending) {
             this.ending = ending;
             this.unconfirmed = new ConcurrentSkipListSet<>(ending.participants().keySet());
@@ -163,6 +166,9 @@ public final class BranchDriver {
         }
 
         void confirm(String name, Status status) {
+            if (status == Status.FENCED) {
+                mayHaveMissedBranch = true;
+            }
             if (status == Status.FENCED && ending.commits()) {
                 split = true;
                 log.warn(
@@ -175,14 +181,23 @@ public final class BranchDriver {
             }
         }
 
+        /** Before KIP-890, an abort keeps the epoch, so a missed branch would accept the records of the next transaction without a join. */
+        private boolean needsNewEpoch() {
+            return mayHaveMissedBranch
+                    && transactions
+                            .find(id())
+                            .filter(producer -> producer.claim().equals(ending.claim()))
+                            .isPresent();
+        }
+
         /** The client need not wait for FINISH: the applier rejects its next step unless FINISH precedes that. */
         private void finishIfConfirmed() {
             if (!unconfirmed.isEmpty()) {
                 return;
             }
             if (finishing.compareAndSet(false, true)) {
-                var unused = router.propose(
-                                BranchCommand.finish(clock.millis(), ending, split, randomLongs.getAsLong() >>> 1))
+                var unused = router.propose(BranchCommand.finish(
+                                clock.millis(), ending, split || needsNewEpoch(), randomLongs.getAsLong() >>> 1))
                         .thenAccept(outcome -> finishing.set(outcome.status() == Status.DONE));
             }
             waiters.forEach(waiter -> waiter.complete(split ? Status.FENCED : Status.DONE));

@@ -110,6 +110,14 @@ public final class BranchParticipant {
         return discard(branch).thenApply(BranchOutcome::status);
     }
 
+    /** Proposes the coordinator's ABORT. The status is FENCED if this broker group was restored after the branch had joined. */
+    CompletableFuture<BranchOutcome> abortForCoordinator(BranchCommand abort) {
+        return router.propose(abort).thenApply(outcome -> {
+            boolean wasRestored = outcome.status() == Status.DONE && abort.lossMillis() != table.lossMillis();
+            return wasRestored ? BranchOutcome.of(Status.FENCED) : outcome;
+        });
+    }
+
     /** Proposes the DISCARD of a branch, or its ABORT if a replica may be too old for that. */
     CompletableFuture<BranchOutcome> discard(BranchCommand branch) {
         Step step = features.isOn(Feature.COORDINATOR_FENCING) ? Step.DISCARD : Step.ABORT;

@@ -116,7 +116,8 @@ public final class TransactionService implements TransactionAborter {
         BranchCommand step = received.at(dependencies.clock.millis());
         return switch (step.step()) {
             case JOIN, BEGIN_AND_JOIN -> join(step);
-            case COMMIT, ABORT -> router.propose(step);
+            case COMMIT -> router.propose(step);
+            case ABORT -> participant.abortForCoordinator(step);
             case DISCARD -> participant.discard(step);
             case ASK -> ask(step);
             case REQUEST_ABORT -> abortUnlessDecided(step).thenCompose(done -> ask(step));

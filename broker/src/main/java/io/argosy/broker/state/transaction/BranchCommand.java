@@ -48,7 +48,7 @@ public record BranchCommand(
         ABORT(5),
         /** All branches have ended. */
         FINISH(6),
-        /** Like FINISH, but fences the producer, so that it is never told that a split commit has succeeded. */
+        /** Like FINISH, but fences the producer, whose commit is split or whose branch may still be open in a replaced participant. */
         FINISH_SPLIT(7),
         /** Its outcome is NOT_OPEN if the coordinator will not end the branch. It is not stored. */
         ASK(8),

@@ -35,6 +35,13 @@ final class TransactionSeedsTest {
         assertThat(new TransactionSimulation(9960425, Break.NONE).run()).isEmpty();
     }
 
+    /** An abort reaches the successor of a take-over, and the producer sends its next transaction to the original. */
+    @ParameterizedTest
+    @ValueSource(longs = {8471510, 8473441})
+    void branchOfARunningOriginalGetsNoRecordsOfTheNextTransaction(long seed) {
+        assertThat(new TransactionSimulation(seed, Break.NONE).run()).isEmpty();
+    }
+
     /** A hand-over follows a forced recovery, and one broker group is restored before the others. */
     @ParameterizedTest
     @ValueSource(longs = {9802069, 9802262})
