@@ -197,6 +197,8 @@ final class OrderedTopicsTest extends GrowingCluster {
 
         assertThat(ProducerQueueList.from(nameServerAddress(), "ledger")).isEqualTo(BOTH);
         assertThat(ProducerQueueList.from(address("g1"), "ledger")).isEqualTo(BOTH);
+        assertFails(CliExitCodes.REJECTED, "topic create ledger --ordered --broker-group g2", "pass --queues 2");
+        assertFails(CliExitCodes.REJECTED, "topic spread ledger --yes", "topic create --ordered --broker-group");
         createTopic("ledger --ordered --queues 2 --broker-group g2");
         awaitList("ledger", BOTH);
         assertThat(sumQueueField("ledger", "")).containsOnlyKeys("g1", "g2");

@@ -15,6 +15,7 @@ import io.argosy.broker.leader.topic.TopicPlan.Step;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicSettingsCheck;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.QueueList;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.RouteSource.TopicQueues;
@@ -46,15 +47,29 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
         }
     }
 
-    /** Requires that a new copy moves no key. Tools create an ordered topic host by host, so it gains hosts until its first message. */
-    void requireNoOrderedMessages() {
-        boolean isInQueueList = others.routes().stream()
+    /**
+     * Requires that a new copy moves no key. The replacement of a host gets its queues back. Tools create an ordered topic host by host,
+     * so it gains other hosts until its first message.
+     */
+    void requireSameQueueList(TopicCopy wanted) {
+        QueueList.OtherHost replaced = others.routes().stream()
+                .filter(TopicQueues::ordered)
                 .flatMap(route -> route.queueList().getOtherHostsList().stream())
-                .anyMatch(host -> host.getGroup().equals(others.ownGroup()));
-        if (isInQueueList) {
-            // This broker group has replaced a host.
-            return;
+                .filter(host -> host.getGroup().equals(others.ownGroup()))
+                .findFirst()
+                .orElse(null);
+        if (replaced == null) {
+            requireNoOrderedMessages();
+        } else if (replaced.getQueueCount() != wanted.queueCount()) {
+            throw new Rejection(
+                    PRECONDITION,
+                    "topic " + name + " is ordered, and had " + replaced.getQueueCount() + " queues in broker group "
+                            + others.ownGroup() + ". Another number would move keys, so pass --queues "
+                            + replaced.getQueueCount());
         }
+    }
+
+    private void requireNoOrderedMessages() {
         for (var other : others.reports().entrySet()) {
             boolean isOrdered =
                     other.getValue().copy().filter(TopicCopy::ordered).isPresent();

@@ -96,7 +96,7 @@ public final class TopicRules {
             new CopyRules(name, local, rivals).admit(copy);
         }
         if (local.isEmpty()) {
-            copyRules().requireNoOrderedMessages();
+            copyRules().requireSameQueueList(copy);
         }
         throwIfPresent(INVALID, ResourceNames.topicNameError(name));
         if (change.source() == Source.SPREAD) {

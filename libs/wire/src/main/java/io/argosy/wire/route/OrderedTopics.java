@@ -30,7 +30,8 @@ public final class OrderedTopics {
     /** Explains why an ordered topic is neither spread nor drained, and how to change that. */
     public static String fixedHostsText(String topic) {
         return "topic " + topic
-                + " is ordered, and a change of its broker groups would move keys to other queues. Stop its"
+                + " is ordered, and a change of its broker groups would move keys to other queues. The replacement of a lost"
+                + " host gets its queues back with 'argosy topic create --ordered --broker-group'. For any other change, stop its"
                 + " producers, let its consumers catch up, then run: argosy topic alter --no-ordered "
                 + ShellQuoting.quoteLastArgument(topic);
     }
