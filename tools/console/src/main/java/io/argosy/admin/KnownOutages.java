@@ -41,9 +41,9 @@ public final class KnownOutages {
 
     /** Explains an {@linkplain #isAbsent absent} broker group to an operator. */
     public static String absenceText(Group group) {
-        return "broker group " + group.name()
-                + " is down, and no name server lists its replicas. Start it. Only if its data is"
-                + " permanently lost, run 'argosy broker-group forget " + group.name() + "'";
+        return "broker group " + group.name() + " is down, or is not registered with the name server that responded."
+                + " Start it. Only if its data is permanently lost, run 'argosy broker-group forget " + group.name()
+                + "'";
     }
 
     /** Closed connections show at once that the processes have stopped, also at an older name server. */

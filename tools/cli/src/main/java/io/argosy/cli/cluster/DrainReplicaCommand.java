@@ -164,16 +164,15 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
 
     private void runOnMachine(AdminClient admin, List<Group> groups) {
         Machines machines = new Machines(DescribeCluster.queryReplicas(admin, groups));
-
+        if (brokerGroup.names().isEmpty()) {
+            new NameServerCheck(machines.replicas()).requireAllBrokerGroupsListed();
+        }
         for (Group group : groups) {
             CommandFailure.rejectIfPresent(
                     ObservedReplica.statusResponsesOf(group, machines.replicas())
                             .isEmpty(),
                     "no replica of broker group " + group.name()
                             + " responds, so its machines are unknown: start it, or select the others with --broker-group");
-        }
-        if (brokerGroup.names().isEmpty()) {
-            new NameServerCheck(machines.replicas()).requireAllBrokerGroupsListed();
         }
         List<ObservedReplica> local = machines.requireReplicasOn(machine);
         List<Target> targets = new ArrayList<>();

@@ -124,6 +124,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                     + " groups and transactions, pass --secret-file or --user");
         }
         Set<String> missingAtEndpoint = new NameServerCheck(observed).brokerGroupsMissingAtEndpoint();
+        cluster = withoutAbsentGroupsThatRun(cluster, missingAtEndpoint);
         if (!config.hasAdminCredentials() || !problem.isEmpty()) {
             List<Group> groups =
                     ParallelRequests.start(cluster.groups(), group -> withLeaderFromReplicas(config, group)).stream()
@@ -143,6 +144,14 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
             health = health.withIssues(List.of(NameServerCheck.endpointIssue(config.endpoints(), missingAtEndpoint)));
         }
         return new Result(cluster, observed, health, problem);
+    }
+
+    /** A broker group that another name server lists as available has no outage. */
+    private static ClusterDescription withoutAbsentGroupsThatRun(ClusterDescription cluster, Set<String> running) {
+        List<Group> groups = cluster.groups().stream()
+                .filter(group -> !KnownOutages.isAbsent(group) || !running.contains(group.name()))
+                .toList();
+        return new ClusterDescription(groups, cluster.refused());
     }
 
     /**
