@@ -6,7 +6,6 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.KnownOutages;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.cli.connection.ClusterClientCommand;
@@ -69,8 +68,7 @@ final class TokenTestCommand extends ClusterClientCommand implements Callable<In
         return admin
                 .requestInParallel(
                         admin.groups(),
-                        group -> admin.requestEachReplica(
-                                KnownOutages.replicasOf(group), stub -> stub.checkToken(request)))
+                        group -> admin.requestEachReplica(group.replicas(), stub -> stub.checkToken(request)))
                 .stream()
                 .flatMap(results -> results.get().stream())
                 .map(Verdict::new)
