@@ -78,10 +78,10 @@ final class GoldenLevel23Features {
     private static final String GROUP = "retriers";
     private static final UUID COPIED_HOST = new UUID(9, 9);
     private static final CopiedOffset.Key COPIED_PARTITION = new CopiedOffset.Key(new UUID(9, 1), 2);
-    private static final CopiedOffset COPIED = new CopiedOffset(
+    private static final CopiedOffset COPIED = CopiedOffset.pendingAfter(
             "remote",
-            Optional.of(new CommittedOffset(5, "confirmed", 1)),
-            Optional.of(new CopiedOffset.Pending(new CommittedOffset(8, "pending"), "shop", "127.0.0.1:1")));
+            new CommittedOffset(5, "confirmed", 1),
+            new CopiedOffset.Pending(new CommittedOffset(8, "pending"), "shop", "127.0.0.1:1"));
 
     private static final Recall RECALL = new Recall(new UUID(9, 2), new UUID(9, 3), 4_000_000_000_000L);
 

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /** Encodes the values of this package, in commands and in stored rows. */
@@ -160,13 +161,17 @@ final class OffsetCopyCodec {
         if (copied.pending().isPresent()) {
             write(out, copied.pending().get());
         }
+        if (copied.confirmed().isEmpty()) {
+            out.writeInt64NoTag(copied.firstPendingOffset().orElseThrow());
+        }
     }
 
     static CopiedOffset readCopiedOffset(CodedInputStream in) throws IOException {
-        return new CopiedOffset(
-                in.readString(),
-                in.readBool() ? Optional.of(readOffset(in)) : Optional.empty(),
-                in.readBool() ? Optional.of(readPending(in)) : Optional.empty());
+        String topic = in.readString();
+        Optional<CommittedOffset> confirmed = in.readBool() ? Optional.of(readOffset(in)) : Optional.empty();
+        Optional<Pending> pending = in.readBool() ? Optional.of(readPending(in)) : Optional.empty();
+        OptionalLong firstPendingOffset = confirmed.isEmpty() ? OptionalLong.of(in.readInt64()) : OptionalLong.empty();
+        return new CopiedOffset(topic, confirmed, pending, firstPendingOffset);
     }
 
     private static void write(CodedOutputStream out, HostedOffsets report) throws IOException {

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -221,15 +222,24 @@ public final class OffsetCopyTable implements CommandApplier {
                 return false;
             }
             store(defer.group(), status.withPending());
-            // Without a mark, the position is not from the copy, and is as valid as if the host had got the commit.
-            Optional<CommittedOffset> lowest =
-                    status.marked() ? before.flatMap(CopiedOffset::confirmed) : Optional.of(new CommittedOffset(0, ""));
-            rows.putOffset(
-                    host,
-                    defer.group(),
-                    defer.key(),
-                    new CopiedOffset(defer.topic(), lowest, Optional.of(defer.commit())));
+            rows.putOffset(host, defer.group(), defer.key(), withPending(defer, status, before));
             return true;
+        }
+
+        private CopiedOffset withPending(Defer defer, CopyStatus status, Optional<CopiedOffset> before) {
+            if (!status.marked()) {
+                // The position is not from the copy, and is as valid as if the host had got the commit.
+                return CopiedOffset.pendingAfter(defer.topic(), new CommittedOffset(0, ""), defer.commit());
+            }
+            // Clients treat a negative offset like a missing one.
+            Optional<CommittedOffset> confirmed =
+                    before.flatMap(CopiedOffset::confirmed).filter(offset -> offset.offset() >= 0);
+            if (confirmed.isPresent()) {
+                return CopiedOffset.pendingAfter(defer.topic(), confirmed.get(), defer.commit());
+            }
+            OptionalLong first = before.map(CopiedOffset::firstPendingOffset).orElse(OptionalLong.empty());
+            return CopiedOffset.pendingWithoutOffset(
+                    defer.topic(), first.orElse(defer.commit().offset().offset()), defer.commit());
         }
 
         private CopyStatus statusOf(String group) {

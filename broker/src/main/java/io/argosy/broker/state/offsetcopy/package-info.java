@@ -10,7 +10,8 @@
  * key, after "offset-copy:"                        value
  * host UUID                                        the origin, and whether the copy is loaded
  * host UUID, consumer group                        the four flags of its status
- * host UUID, consumer group, 0, topic UUID, index  the topic's name, the confirmed offset, the pending commit
+ * host UUID, consumer group, 0, topic UUID, index  the topic's name, the confirmed offset, the pending commit,
+ *                                                  and without a confirmed offset, the first pending one
  * </pre>
  */
 @NullMarked

@@ -44,6 +44,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -274,6 +275,27 @@ final class OffsetCopyTest {
         }
 
         assertThat(offsetAt(restart(host), GROUP)).contains(15L);
+    }
+
+    /** The host stores an earlier pending commit if it returns briefly and its response is lost. Any other offset is not the members' own. */
+    @ParameterizedTest
+    @CsvSource({"12, 20", "15, 20", "11, 11", "21, 21"})
+    void pendingCommitOfANewConsumerGroupFollowsOnlyItsEarlierOnes(int offsetAtHost, long expected) {
+        cluster.start();
+        SimulatedLeader host = world.leader("g3");
+        world.isolated.add(host.name);
+        world.run(OUTAGE_MILLIS);
+        SimulatedConsumer consumer = join();
+        assertThat(lookUp(consumer).offsets()).isEmpty();
+        for (long offset : List.of(12L, 15L, 20L)) {
+            assertThat(commit(consumer, offset)).isEmpty();
+        }
+        OutageCluster.reset(host, GROUP, offsetAtHost);
+
+        world.isolated.remove(host.name);
+        world.run(SETTLING_MILLIS);
+
+        assertThat(offsetAt(host, GROUP)).contains(expected);
     }
 
     @Test

@@ -84,14 +84,21 @@ final class OffsetCopyTableTest {
     }
 
     @Test
+    void firstPendingCommitOfMembersWithoutAnOffsetIsStored() {
+        apply(BEGIN, new Loaded(), new Mark("g"), defer("g", 12), defer("g", 15));
+
+        assertThat(reloaded().offset(HOST, "g", KEY))
+                .contains(CopiedOffset.pendingWithoutOffset(
+                        "t", 12, defer("g", 15).commit()));
+    }
+
+    @Test
     void valuesOfAnUnsettledConsumerGroupOnlyMoveForwardUntilTheHostReplacesThem() {
         apply(BEGIN, new Loaded(), confirm("g", 10), new Mark("g"), defer("g", 15), defer("g", 12), confirm("g", 3));
 
         assertThat(reloaded().offset(HOST, "g", KEY))
-                .contains(new CopiedOffset(
-                        "t",
-                        Optional.of(confirm("g", 10).offset()),
-                        Optional.of(defer("g", 15).commit())));
+                .contains(CopiedOffset.pendingAfter(
+                        "t", confirm("g", 10).offset(), defer("g", 15).commit()));
         assertThat(reloaded().hasUnsettledGroups(HOST)).isTrue();
 
         apply(replace("g", 3));

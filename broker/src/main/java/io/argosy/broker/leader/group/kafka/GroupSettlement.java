@@ -96,17 +96,22 @@ final class GroupSettlement {
 
     /**
      * The members have read from the confirmed offset to the pending one, so the host's value must be in that range. It is above the
-     * confirmed offset if the response to a commit was lost. Members that found no offset may have started anywhere.
+     * confirmed offset if the response to a commit was lost. Members that found no offset may have started anywhere, so their
+     * range begins at their first commit, which the host can have from an interrupted settlement.
      */
     private boolean continuesHostOffset(CopiedOffset.Key key, CopiedOffset offset) {
         if (isOversized()) {
             return false;
         }
-        long confirmed = numberOf(offset.confirmed());
         long current = latestOf(hosted, key);
-        return confirmed == NO_OFFSET
-                ? current == NO_OFFSET
-                : confirmed <= Math.max(0, current) && current <= numberOf(offset.latest());
+        if (current > numberOf(offset.latest())) {
+            return false;
+        }
+        if (offset.firstPendingOffset().isPresent()) {
+            return current == NO_OFFSET
+                    || current >= offset.firstPendingOffset().getAsLong();
+        }
+        return Math.max(0, current) >= numberOf(offset.confirmed());
     }
 
     /** Takes the host's response to one of the {@link #commits}. A commit with a permanent error is dropped. */
