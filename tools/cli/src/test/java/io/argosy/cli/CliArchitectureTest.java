@@ -34,6 +34,7 @@ final class CliArchitectureTest {
             Map.entry("secrets", List.of()),
             Map.entry("cluster", List.of("users", "secrets", "topics")),
             Map.entry("support", List.of("config", "cluster")),
+            Map.entry("migrate", List.of("config", "topics", "users")),
             Map.entry("profiles", List.of()),
             Map.entry("servers", List.of("profiles")),
             Map.entry("monitoring", List.of()));
