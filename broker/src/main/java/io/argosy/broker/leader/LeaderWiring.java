@@ -10,7 +10,6 @@ import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupEnvironment;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
-import io.argosy.broker.leader.cluster.ImmovableTopicHosts;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.cluster.NameServerView;
 import io.argosy.broker.leader.consume.BatchLoader;
@@ -556,9 +555,7 @@ public final class LeaderWiring {
     }
 
     private Optional<BrokerError> outageOfHost(String topic) {
-        return brokerGroups
-                .flatMap(cluster -> cluster.immovableTopics().absentHostOf(topic))
-                .map(host -> ImmovableTopicHosts.hostDownError(topic, host));
+        return brokerGroups.flatMap(cluster -> cluster.immovableTopics().missingTopicError(topic));
     }
 
     public GroupCoordinator groupCoordinator() {

@@ -12,10 +12,14 @@ import io.argosy.client.Message;
 import io.argosy.proto.v1.QueueList;
 import io.argosy.server.remoting.ProducerQueueList;
 import io.argosy.server.remoting.RemotingSocket;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The queue lists of topics on two broker groups, through outages, restarts and operator commands. */
 final class OrderedTopicsTest extends GrowingCluster {
@@ -86,26 +90,84 @@ final class OrderedTopicsTest extends GrowingCluster {
         }
     }
 
-    @Test
+    @ParameterizedTest
     @Order(1)
-    void creationAddsNoHostAfterTheFirstMessage() throws Exception {
-        createTopic("used --ordered --queues 2 --broker-group g1");
-        runOk("g1", "produce used -m x --partition-key a");
+    @CsvSource({"used, --partition-key a", "delayed, --after 1h"})
+    void creationAddsNoHostAfterTheFirstMessage(String topic, String option) throws Exception {
+        createTopic(topic + " --ordered --queues 2 --broker-group g1");
+        runOk("g1", "produce " + topic + " -m x " + option);
 
-        assertFails(CliExitCodes.REJECTED, "topic create used --ordered --broker-group g2", "would move keys");
+        assertFails(CliExitCodes.REJECTED, "topic create " + topic + " --ordered --broker-group g2", "would move keys");
     }
 
     @Test
     @Order(1)
-    void formerHostRestoresItsCopyAfterTheFirstMessage() throws Exception {
-        createTopic("restored --ordered --queues 4 --groups 2");
-        awaitList("restored", BOTH);
-        runOk("g1", "produce restored --count 20");
+    void undeletionAddsNoHostToANewerTopic() throws Exception {
+        createTopic("reused --ordered --queues 2 --broker-group g2");
+        runOk("g1", "topic delete reused --yes");
+        createTopic("reused --ordered --queues 2 --broker-group g1");
+        awaitList("reused", BOTH.subList(0, 2));
+        runOk("g1", "produce reused -m x");
+
+        assertFails(CliExitCodes.REJECTED, "topic undelete reused --broker-group g2", "would move keys");
+
+        runOk("g1", "topic undelete reused --broker-group g2 --as reused-old");
+    }
+
+    @Test
+    @Order(1)
+    void hostThatHasLeftTheListReturnsOnlyWithoutTheOrder() throws Exception {
+        createUsedTopic("restored");
         runOk("g1", "topic delete restored --broker-group g2 --yes");
+        awaitStoredHosts("restored", 0);
 
+        awaitCommand()
+                .untilAsserted(() -> assertFails(
+                        CliExitCodes.REJECTED, "topic undelete restored --broker-group g2", "--no-ordered restored"));
+
+        runOk("g1", "topic alter restored --no-ordered --yes");
         runOk("g1", "topic undelete restored --broker-group g2");
-
         awaitList("restored", BOTH);
+    }
+
+    @Test
+    @Order(1)
+    void restoredTopicKeepsTheQueuesOfAHostThatIsRestoredLater() throws Exception {
+        createUsedTopic("halves");
+        runOk("g1", "topic delete halves --yes");
+
+        runOk("g1", "topic undelete halves --broker-group g1");
+
+        awaitList("halves", BOTH);
+        runOk("g1", "topic undelete halves --broker-group g2");
+        assertThat(sumQueueField("halves", "")).containsOnlyKeys("g1", "g2");
+    }
+
+    @Test
+    @Order(1)
+    void fileGivesUpTheOrderAndSpreadsTheTopic() throws Exception {
+        createTopic("freed --ordered --queues 2 --broker-group g1");
+        runOk("g1", "produce freed -m x");
+        String rejected = apply("freed: {groups: 2, queues: 4}");
+        assertFails(CliExitCodes.REJECTED, rejected + " --dry-run", "would move keys");
+        assertFails(CliExitCodes.REJECTED, rejected + " --yes", "would move keys");
+
+        String command = apply("freed: {groups: 2, queues: 4, ordered: false}");
+        runOk("g1", command + " --dry-run");
+        runOk("g1", command + " --yes");
+
+        awaitList("freed", BOTH);
+    }
+
+    private void createUsedTopic(String topic) throws IOException {
+        createTopic(topic + " --ordered --queues 4 --groups 2");
+        awaitList(topic, BOTH);
+        awaitStoredHosts(topic, 1);
+        runOk("g1", "produce " + topic + " --count 20");
+    }
+
+    private String apply(String topics) throws IOException {
+        return "apply --file " + Files.writeString(directory.resolve("topics.yaml"), "{topics: {" + topics + "}}");
     }
 
     @Test
@@ -145,6 +207,12 @@ final class OrderedTopicsTest extends GrowingCluster {
     void listOutlastsAnOutageAndTheRestartOfAllOtherServers() throws Exception {
         kill("g2", "g1");
         awaitList("plain", BOTH.subList(0, 2));
+        for (String mode : List.of("--dry-run", "--yes")) {
+            assertFails(
+                    CliExitCodes.REJECTED,
+                    "topic alter plain --ordered --broker-group g1 " + mode,
+                    "g2 is unreachable");
+        }
         awaitList("orders", BOTH);
 
         requireNonNull(brokers.remove("g1")).close();
@@ -186,10 +254,9 @@ final class OrderedTopicsTest extends GrowingCluster {
     @Test
     @Order(7)
     void replacedHostStaysInTheListAndCanCreateItsQueuesAgain() throws Exception {
-        createTopic("ledger --ordered --queues 4 --groups 2");
-        awaitList("ledger", BOTH);
-        awaitStoredHosts("ledger", 1);
-        runOk("g1", "produce ledger --count 20");
+        for (String topic : List.of("ledger", "applied", "widened", "undone", "reduced")) {
+            createUsedTopic(topic);
+        }
         kill("g2", "g1");
         runOk("g1", "broker-group forget g2 --yes");
 
@@ -197,10 +264,74 @@ final class OrderedTopicsTest extends GrowingCluster {
 
         assertThat(ProducerQueueList.from(nameServerAddress(), "ledger")).isEqualTo(BOTH);
         assertThat(ProducerQueueList.from(address("g1"), "ledger")).isEqualTo(BOTH);
-        assertFails(CliExitCodes.REJECTED, "topic create ledger --ordered --broker-group g2", "pass --queues 2");
-        assertFails(CliExitCodes.REJECTED, "topic spread ledger --yes", "topic create --ordered --broker-group");
+        assertFails(CliExitCodes.REJECTED, "topic create ledger --ordered --broker-group g2", repairOf("ledger"));
         createTopic("ledger --ordered --queues 2 --broker-group g2");
-        awaitList("ledger", BOTH);
-        assertThat(sumQueueField("ledger", "")).containsOnlyKeys("g1", "g2");
+        assertRepaired("ledger");
+    }
+
+    @Test
+    @Order(8)
+    void statusAndSendErrorNameTheRepair() throws Exception {
+        assertThat(runForJson("cluster status").toString())
+                .contains(repairOf("widened"))
+                .doesNotContain(repairOf("ledger"));
+        try (var producer = new RemotingSocket(address("g2"))) {
+            assertThat(producer.call(10, RemotingSocket.sendRequestFields("widened"), "x")
+                            .remark())
+                    .contains(repairOf("widened"));
+        }
+        Run send = run("produce widened --count 20 --timeout 5s");
+        assertThat(send.err()).contains(repairOf("widened")).doesNotContain("topic create");
+    }
+
+    @Test
+    @Order(9)
+    void spreadRecreatesTheQueuesOfAReplacedHost() throws Exception {
+        for (String mode : List.of("--dry-run", "--yes")) {
+            assertFails(CliExitCodes.REJECTED, "topic spread widened --queues 3 " + mode, repairOf("widened"));
+        }
+
+        runOk("g1", repairOf("widened") + " --dry-run");
+        runOk("g1", repairOf("widened"));
+
+        assertRepaired("widened");
+    }
+
+    @Test
+    @Order(9)
+    void fileRecreatesTheQueuesOfAReplacedHost() throws Exception {
+        String command = apply("applied: {broker-group: [g1, g2], queues: 4, ordered: true}");
+
+        runOk("g1", command + " --dry-run");
+        runOk("g1", command + " --yes");
+
+        assertRepaired("applied");
+    }
+
+    @Test
+    @Order(9)
+    void undeletionKeepsAReplacedHost() throws Exception {
+        runOk("g1", "topic delete undone --yes");
+
+        runOk("g1", "topic undelete undone");
+
+        awaitList("undone", BOTH);
+    }
+
+    @Test
+    @Order(9)
+    void operatorCanGiveUpTheQueuesOfAReplacedHost() {
+        runOk("g1", "topic alter reduced --reset-queue-list --yes");
+
+        awaitList("reduced", BOTH.subList(0, 2));
+    }
+
+    private static String repairOf(String topic) {
+        return "topic spread --broker-group g2 --queues 2 " + topic;
+    }
+
+    private void assertRepaired(String topic) throws IOException {
+        awaitList(topic, BOTH);
+        assertThat(sumQueueField(topic, "")).isEqualTo(Map.of("g1", 2L, "g2", 2L));
     }
 }

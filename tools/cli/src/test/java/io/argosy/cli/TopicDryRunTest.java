@@ -94,6 +94,7 @@ final class TopicDryRunTest extends GrowingCluster {
     @Test
     void fileSpreadsATopicAndMakesItOrdered() throws IOException {
         createTopic("trades --queues 2");
+        TestClusters.awaitCommand().untilAsserted(() -> runOk("g1", "produce trades -m first"));
         String command = apply("{trades: {groups: 2, queues: 4, ordered: true}}");
 
         runOk("g1", command + " --dry-run");
@@ -102,6 +103,20 @@ final class TopicDryRunTest extends GrowingCluster {
         JsonNode topic = runForJson("export").path("topics").path("trades");
         assertThat(topic.path("broker-group")).hasSize(2);
         assertThat(topic.path("ordered").asBoolean()).isTrue();
+    }
+
+    @Test
+    void pendingCleanupPolicyWaitsOnANewHostToo() throws IOException {
+        createTopic("tariffs --queues 2 --cleanup-policy compact --broker-group g1");
+        runOk("g1", "topic alter tariffs --cleanup-policy delete --yes");
+        String from = runForJsonField("topic describe tariffs", "cleanupPolicyFrom");
+
+        runOk("g1", "topic spread tariffs --yes");
+
+        assertThat(runForJson("topic describe tariffs --broker-group g2")
+                        .path("cleanupPolicyFrom")
+                        .asText())
+                .isEqualTo(from);
     }
 
     @Test
@@ -146,6 +161,25 @@ final class TopicDryRunTest extends GrowingCluster {
 
         asShop.apply(apply("{shop-spread: {pin: true, queues: 12}, shop-mapped: {queues: 12}}") + " --yes")
                 .assertSucceeded();
+    }
+
+    @ParameterizedTest
+    @Order(Order.DEFAULT + 2)
+    @CsvSource(delimiter = '|', textBlock = """
+            inn  | --groups 2 --queues 4 --pin | alter inn-topic
+            bar  | --groups 2 --queues 4       | alter bar-topic
+            pub  | --queues 2                  | alter pub-topic
+            cafe | --queues 2                  | spread cafe-topic
+            deli | --queues 2 --pin            | spread deli-topic
+            """)
+    void queueQuotaGivesOneVerdict(String user, String creation, String change) throws IOException {
+        createTopic(user + "-topic " + creation);
+        Function<String, Run> cli = userWithQueueQuota(user, 6);
+
+        assertRejected(cli, "topic " + change + " --queues 20", "quota queues: 6");
+
+        cli.apply("topic " + change + " --queues 6 --dry-run").assertSucceeded();
+        cli.apply("topic " + change + " --queues 6 --yes").assertSucceeded();
     }
 
     /** The default of 8 queues applies to the whole topic, so each part has 4. */
@@ -223,6 +257,8 @@ final class TopicDryRunTest extends GrowingCluster {
                 .untilAsserted(() -> assertFails(CliExitCodes.REJECTED, file + " --dry-run", "accept topics"));
 
         assertRejected("topic spread staying --broker-group g3", "being drained");
+        assertFails(CliExitCodes.REJECTED, "topic create late --broker-group g3", "being drained");
+        assertFails(CliExitCodes.REJECTED, "topic create late --broker-group g1,g3", "being drained");
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.directory.PeerTopicTable;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.wire.error.ErrorReason;
+import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,6 +70,25 @@ public final class ImmovableTopicHosts {
         return hostOf(topic)
                 .filter(host -> members.list().stream()
                         .allMatch(member -> member.isAbsent() || !member.name().equals(host)));
+    }
+
+    /** Returns the error for a topic that this broker group lacks, if the client must not create it. */
+    public Optional<BrokerError> missingTopicError(String topic) {
+        return missingQueuesError(topic).or(() -> absentHostOf(topic).map(host -> hostDownError(topic, host)));
+    }
+
+    /** Returns the error for an ordered topic that this broker group lacks, although the topic's queue list includes it. */
+    public Optional<BrokerError> missingQueuesError(String topic) {
+        return members.nameServers().placements(topic).stream()
+                .filter(route -> route.ordered() && !route.isPart())
+                .flatMap(route -> route.queueList().getOtherHostsList().stream())
+                .filter(host -> host.getGroup().equals(broker.ownGroup().get().name()))
+                .findFirst()
+                .map(host -> new BrokerError(
+                        ErrorCode.TOPIC_NOT_FOUND,
+                        ErrorReason.HOST_DOWN,
+                        "topic " + topic + " is not hosted here: "
+                                + OrderedTopics.missingQueuesText(topic, host.getGroup(), host.getQueueCount())));
     }
 
     /** Returns the error for a client that does not find a topic because its host is down. */

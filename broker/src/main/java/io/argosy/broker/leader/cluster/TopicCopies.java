@@ -59,7 +59,11 @@ public record TopicCopies(
     public TopicCopies after(UnaryOperator<TopicCopy> step) {
         SortedMap<String, TopicReport> changed = new TreeMap<>(reports);
         changed.replaceAll((host, report) -> new TopicReport(
-                report.copy().map(step), report.claims(), report.reasonNotToSpread(), report.hasHadMessages()));
+                report.copy().map(step),
+                report.claims(),
+                report.reasonNotToSpread(),
+                report.otherHostQueues(),
+                report.isUsed()));
         return new TopicCopies(ownGroup, changed, unreachable, routes, immovableHost, absent);
     }
 }

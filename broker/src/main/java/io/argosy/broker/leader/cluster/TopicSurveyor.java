@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.cluster;
 
 import io.argosy.broker.leader.cluster.Members.Member;
+import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,17 +27,19 @@ public final class TopicSurveyor {
      *
      * @param claims the copies that the changes in progress would produce
      * @param reasonNotToSpread names the unread records that a second host would hide from Kafka consumers
-     * @param hasHadMessages whether the copy has ever stored a message
+     * @param otherHostQueues the queue count of each other broker group in the queue list of an ordered copy
+     * @param isUsed whether an ordered copy has ever stored a message, or has a pending one
      */
     public record TopicReport(
             Optional<TopicCopy> copy,
             List<TopicCopy> claims,
             Optional<String> reasonNotToSpread,
-            boolean hasHadMessages) {
+            Map<String, Integer> otherHostQueues,
+            boolean isUsed) {
 
         /** Creates a report without facts about the topic's messages. */
         public TopicReport(Optional<TopicCopy> copy, List<TopicCopy> claims) {
-            this(copy, claims, Optional.empty(), false);
+            this(copy, claims, Optional.empty(), Map.of(), false);
         }
     }
 
@@ -78,9 +81,19 @@ public final class TopicSurveyor {
         return survey(topic, immovableHost, /* delaysSend= */ true);
     }
 
-    /** Returns what is known without a request, which concerns only the absent broker groups. */
+    /** Returns what is known without a request, which concerns only the broker groups that are down and may host the topic. */
     public TopicCopies recall(String topic, Optional<String> absentHost) {
-        return copiesOf(topic, members.list().stream().filter(Member::isAbsent).toList(), new TreeMap<>(), absentHost);
+        Set<String> unavailableHosts = new TreeSet<>();
+        for (TopicQueues route : members.nameServers().placements(topic)) {
+            if (!route.group().available()) {
+                unavailableHosts.add(route.group().name());
+            }
+        }
+        List<Member> down = members.list().stream()
+                .filter(member -> unavailableHosts.contains(member.name())
+                        || (member.address().isEmpty() && members.view().mayHost(member.name(), topic)))
+                .toList();
+        return copiesOf(topic, down, new TreeMap<>(), absentHost);
     }
 
     private CompletableFuture<TopicCopies> survey(String topic, Optional<String> immovableHost, boolean delaysSend) {

@@ -88,6 +88,10 @@ public record TopicAutoCreateGuard(Supplier<Optional<BrokerGroupCluster>> broker
     }
 
     private static Optional<Outcome<TopicView>> routeObjection(String topic, BrokerGroupCluster cluster) {
+        Optional<BrokerError> missingQueues = cluster.immovableTopics().missingQueuesError(topic);
+        if (missingQueues.isPresent()) {
+            return Optional.of(new Outcome.Rejected<>(missingQueues.get()));
+        }
         return reasonToSendElsewhere(
                         topic,
                         cluster.members().nameServers(),

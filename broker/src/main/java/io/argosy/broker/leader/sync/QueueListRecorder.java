@@ -1,7 +1,6 @@
 package io.argosy.broker.leader.sync;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster.Dependencies;
 import io.argosy.broker.leader.cluster.Members;
@@ -164,15 +163,11 @@ public final class QueueListRecorder {
     }
 
     public static QueueList toProto(StoredQueueList list) {
-        try {
-            return QueueList.newBuilder()
-                    .mergeFrom(list.otherHosts())
-                    .setBrokerNames(list.brokerNames())
-                    .setSpareNamesLast(list.spareNamesLast())
-                    .build();
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the stored hosts of a topic are malformed", e);
-        }
+        return QueueList.newBuilder()
+                .addAllOtherHosts(OrderedTopics.parseHosts(list.otherHosts()))
+                .setBrokerNames(list.brokerNames())
+                .setSpareNamesLast(list.spareNamesLast())
+                .build();
     }
 
     private void propose(Command command) {

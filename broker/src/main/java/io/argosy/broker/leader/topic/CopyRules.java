@@ -15,7 +15,6 @@ import io.argosy.broker.leader.topic.TopicPlan.Step;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicSettingsCheck;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v1.QueueList;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.RouteSource.TopicQueues;
@@ -24,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The rules between the copies of a topic (ADR 95). A FIFO, compacted or pinned topic without a partition map has one host, and
@@ -48,34 +48,48 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
     }
 
     /**
-     * Requires that a new copy moves no key. The replacement of a host gets its queues back. Tools create an ordered topic host by host,
-     * so it gains other hosts until its first message.
+     * Requires that a new or restored copy moves no key of an ordered topic (ADR 94).
+     *
+     * @param extendsUnusedList whether the copy may join a list without messages, as tools create a topic host by host
      */
-    void requireSameQueueList(TopicCopy wanted) {
-        QueueList.OtherHost replaced = others.routes().stream()
-                .filter(TopicQueues::ordered)
-                .flatMap(route -> route.queueList().getOtherHostsList().stream())
-                .filter(host -> host.getGroup().equals(others.ownGroup()))
-                .findFirst()
-                .orElse(null);
-        if (replaced == null) {
-            requireNoOrderedMessages();
-        } else if (replaced.getQueueCount() != wanted.queueCount()) {
-            throw new Rejection(
-                    PRECONDITION,
-                    "topic " + name + " is ordered, and had " + replaced.getQueueCount() + " queues in broker group "
-                            + others.ownGroup() + ". Another number would move keys, so pass --queues "
-                            + replaced.getQueueCount());
+    void requireSameQueueList(TopicCopy wanted, boolean extendsUnusedList) {
+        Map<String, TopicReport> hosts = new TreeMap<>(others.reports());
+        hosts.values().removeIf(report -> !hasQueueListWith(wanted, report));
+        for (var host : hosts.entrySet()) {
+            Integer listedQueues = host.getValue().otherHostQueues().get(others.ownGroup());
+            if (listedQueues != null) {
+                requireListedQueues(wanted, listedQueues, host.getKey());
+                return;
+            }
         }
+        hosts.forEach((host, report) -> {
+            if (!extendsUnusedList || report.isUsed()) {
+                throw conflictWith(host, OrderedTopics.fixedHostsText(name));
+            }
+            requireReachable(others.unreachable().stream()
+                    .filter(report.otherHostQueues()::containsKey)
+                    .toList());
+        });
     }
 
-    private void requireNoOrderedMessages() {
-        for (var other : others.reports().entrySet()) {
-            boolean isOrdered =
-                    other.getValue().copy().filter(TopicCopy::ordered).isPresent();
-            if (isOrdered && other.getValue().hasHadMessages() && ResourceNames.creatableBySend(name)) {
-                throw conflictWith(other.getKey(), OrderedTopics.fixedHostsText(name));
-            }
+    /** The other rules cover the topics that have one host or a partition map. */
+    private boolean hasQueueListWith(TopicCopy wanted, TopicReport report) {
+        return ResourceNames.creatableBySend(name)
+                && wanted.partitionMap().isEmpty()
+                && report.copy()
+                        .filter(copy -> copy.ordered() && singleHostReason(copy).isEmpty())
+                        .isPresent();
+    }
+
+    private void requireListedQueues(TopicCopy wanted, int listedQueues, String host) {
+        if (!wanted.ordered() || wanted.queueCount() != listedQueues) {
+            String reason =
+                    "topic " + name + " is ordered, and its keys would move unless broker group " + others.ownGroup()
+                            + " gets its " + listedQueues + " ordered queues back. Run: "
+                            + OrderedTopics.recreationCommand(name, others.ownGroup(), listedQueues);
+            // With a host, the remoting handler sends an ordinary update there.
+            throw new Rejection(
+                    new Rejected(PRECONDITION, reason, wanted.ordered() ? Optional.empty() : Optional.of(host)));
         }
     }
 
@@ -94,9 +108,8 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 .toList());
     }
 
-    /** Requires that no absent broker group may host the topic. A tool notices the other outages itself. */
-    void requireNoAbsentCopy() {
-        requireReachable(others.absent());
+    void requireAllHostsReachable() {
+        requireReachable(others.unreachable());
     }
 
     /** Returns the steps that give all hosts the wanted type. A host with a compatible change in progress needs none. */

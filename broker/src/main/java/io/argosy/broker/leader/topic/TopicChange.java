@@ -109,8 +109,12 @@ public sealed interface TopicChange {
         }
     }
 
-    /** Restores a deleted copy under this name. */
-    record Restore(String name, TopicCopy copy) implements TopicChange {
+    /**
+     * Restores a deleted copy under this name.
+     *
+     * @param isFirstStep whether the caller cannot have restored any of the other copies yet
+     */
+    record Restore(String name, TopicCopy copy, boolean isFirstStep) implements TopicChange {
         @Override
         public Optional<TopicCopy> claim(Optional<TopicView> local) {
             return Optional.of(copy);

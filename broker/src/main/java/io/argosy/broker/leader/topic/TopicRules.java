@@ -49,7 +49,7 @@ public final class TopicRules {
      * Returns why the change is rejected, or how it is made. It changes nothing.
      *
      * @param local the topic of that name in this broker group
-     * @param others only the absent broker groups, unless the change has a {@linkplain TopicChange#claim claim}
+     * @param others only the broker groups that are down, unless the change has a {@linkplain TopicChange#claim claim}
      */
     public static TopicPlan plan(TopicChange change, Optional<TopicView> local, TopicCopies others, HostLimits limits) {
         var rules = new TopicRules(change.name(), local, others, limits);
@@ -68,6 +68,9 @@ public final class TopicRules {
             return alter(alteration);
         }
         if (change instanceof TopicChange.Restore restore) {
+            if (restore.isFirstStep()) {
+                copyRules().requireSameQueueList(restore.copy(), /* extendsUnusedList= */ true);
+            }
             copyRules().admit(restore.copy());
         } else {
             steps.addAll(copyRules().deleteCopies((TopicChange.Delete) change));
@@ -92,11 +95,11 @@ public final class TopicRules {
         if (change.source() == Source.AUTOMATIC) {
             copyRules().requireUnusedName();
         } else if (change.claim(local).isPresent()) {
+            if (local.isEmpty()) {
+                copyRules().requireSameQueueList(copy, change.source() != Source.SPREAD);
+            }
             TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
             new CopyRules(name, local, rivals).admit(copy);
-        }
-        if (local.isEmpty()) {
-            copyRules().requireSameQueueList(copy);
         }
         throwIfPresent(INVALID, ResourceNames.topicNameError(name));
         if (change.source() == Source.SPREAD) {
@@ -149,7 +152,7 @@ public final class TopicRules {
 
         boolean hasMapAfterwards = planPlacement(change, topic);
         if (change.movesKeys(topic)) {
-            copyRules().requireNoAbsentCopy();
+            copyRules().requireAllHostsReachable();
         }
         if (hasMapAfterwards) {
             // The map includes the pin.

@@ -12,6 +12,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftMember;
 import io.argosy.wire.route.DescribeClusterService;
+import io.argosy.wire.route.OrderedTopics;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.stub.StreamObserver;
@@ -119,6 +120,10 @@ public final class AdminResponses {
         boolean limitIsPending = nowMillis < limit.graceUntilMillis();
         var info = topic.values().writeTo(TopicInfo.newBuilder());
         topic.partitionMap().ifPresent(map -> info.setPartitionMap(map.toProto()));
+        if (topic.hasListedHosts()) {
+            OrderedTopics.parseHosts(topic.queueList().otherHosts())
+                    .forEach(host -> info.putOtherHostQueues(host.getGroup(), host.getQueueCount()));
+        }
         return info.setName(topic.name())
                 .setTopicId(topic.topicId())
                 .setQueueCount(topic.queueCount())

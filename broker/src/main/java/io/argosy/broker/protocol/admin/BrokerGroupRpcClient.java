@@ -79,8 +79,7 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
 
     @Override
     public CompletableFuture<TopicReport> describeTopic(String address, String topic) {
-        return call(address, AdminGrpc.getDescribeTopicMethod(), TopicReportRpc.request(topic))
-                .thenApply(TopicReportRpc::decode);
+        return TopicReportRpc.ask(topic, request -> call(address, AdminGrpc.getDescribeTopicMethod(), request));
     }
 
     @Override

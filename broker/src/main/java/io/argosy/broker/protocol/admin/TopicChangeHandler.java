@@ -94,12 +94,21 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             long now = clock.millis();
             long changedMillis = request.getLike().getChangedMillis();
             TopicSettings settings = withReserveLimits(name, plan.settings())
+                    .withCompaction(plan.settings().compaction().deletingFrom(cleanupGraceEnd(request, now)))
                     .withChangeTime(changedMillis == 0 ? 0 : call.settingsChangeMillis(changedMillis, now));
             call.propose(
                     new ExtendTopicToBrokerGroup(now, name, settings, readers),
                     TopicCommandOutcome.class,
                     outcome -> responseTo(outcome, plan));
         });
+    }
+
+    /** A caller cannot postpone the retention for longer than a change of the cleanup policy does. */
+    private long cleanupGraceEnd(SpreadTopicRequest request, long nowMillis) {
+        long millis = request.getLike().getDeletesFromMillis();
+        return millis > nowMillis && broker.state().features().isOn(Feature.SPREAD_CLEANUP_GRACE)
+                ? Math.min(millis, RetentionGracePeriod.forAnHour(nowMillis).untilMillis())
+                : 0;
     }
 
     private static boolean rejectIfUnsupported(Subscriber reader, AdminCall<?> call) {
@@ -275,7 +284,10 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             restore.run();
             return;
         }
-        var change = new TopicChange.Restore(UndeleteHandler.nameAfterUndelete(request), TopicCopy.of(topic));
+        var change = new TopicChange.Restore(
+                UndeleteHandler.nameAfterUndelete(request),
+                TopicCopy.of(topic),
+                request.getDryRun() || request.getOnlyCopy());
         run(call).decide(change, plan -> restore.run());
     }
 

@@ -51,6 +51,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         int count = 0;
         for (int bytes = 0; count < Math.min(after.size(), pageSize) && bytes < PAGE_KAFKA_BYTES_MAX; count++) {
             bytes += after.get(count).publishSettings().kafka().sizeBytes()
+                    + after.get(count).queueList().otherHosts().size()
                     + after.get(count).partitionMap().map(PartitionMap::size).orElse(0);
         }
         ListTopicsResponse.Builder response =

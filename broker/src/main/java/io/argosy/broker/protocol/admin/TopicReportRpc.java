@@ -13,20 +13,37 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.route.PartitionMap;
 import java.util.Optional;
-import java.util.stream.IntStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Both ends of the call with which leaders ask each other about a topic: {@code DescribeTopic} with its plans. */
 final class TopicReportRpc {
 
     private TopicReportRpc() {}
 
-    /** With {@code with_clients}, an older broker also lets its leader respond. */
-    static DescribeTopicRequest request(String topic) {
-        return DescribeTopicRequest.newBuilder()
+    /** Asks a leader for its report. Only the rules of an ordered topic need its use, which a second request returns. */
+    static CompletableFuture<TopicReport> ask(
+            String topic, Function<DescribeTopicRequest, CompletableFuture<DescribeTopicResponse>> send) {
+        // With with_clients, an older broker also lets its leader respond.
+        var request = DescribeTopicRequest.newBuilder()
                 .setName(topic)
                 .setWithClients(true)
-                .setWithPlans(true)
                 .build();
+        return send.apply(request.toBuilder().setWithPlans(true).build()).thenCompose(report -> {
+            if (!report.getTopic().getOrdered()) {
+                return CompletableFuture.completedFuture(decode(report, false));
+            }
+            return send.apply(request.toBuilder().setWithUse(true).build())
+                    .thenApply(description -> decode(report, isUsed(description)));
+        });
+    }
+
+    private static boolean isUsed(DescribeTopicResponse description) {
+        requireOk(description);
+        return description.getWaitingMessages() > 0
+                || description.getOpenTransactions() > 0
+                || description.getMoreWaiting()
+                || description.getQueuesList().stream().anyMatch(queue -> queue.getMaxOffset() > 0);
     }
 
     static void serve(AdminDependencies broker, String name, AdminCall<DescribeTopicResponse> call) {
@@ -40,8 +57,6 @@ final class TopicReportRpc {
             report.claims().forEach(claim -> response.addPlans(encode(name, claim)));
             broker.topics().topic(name).ifPresent(topic -> {
                 response.setTopic(AdminResponses.toProto(topic, 0));
-                response.setHasHadMessages(IntStream.range(0, topic.queueCount())
-                        .anyMatch(queue -> broker.state().queues().maxOffset(topic.topicId(), queue) > 0));
                 new UnreadKafkaRecords(broker, topic, call.caller())
                         .reasonNotToSpread()
                         .ifPresent(response::setReasonNotToSpread);
@@ -50,17 +65,22 @@ final class TopicReportRpc {
         });
     }
 
-    static TopicReport decode(DescribeTopicResponse response) {
+    private static void requireOk(DescribeTopicResponse response) {
         if (AdminResponses.isFailure(response.getStatus())) {
             throw new BrokerError(
                     ErrorCode.HA_NOT_AVAILABLE, response.getStatus().getMessage());
         }
+    }
+
+    private static TopicReport decode(DescribeTopicResponse response, boolean isUsed) {
+        requireOk(response);
         String unread = response.getReasonNotToSpread();
         return new TopicReport(
                 response.hasTopic() ? Optional.of(decode(response.getTopic())) : Optional.empty(),
                 response.getPlansList().stream().map(TopicReportRpc::decode).toList(),
                 unread.isEmpty() ? Optional.empty() : Optional.of(unread),
-                response.getHasHadMessages());
+                response.getTopic().getOtherHostQueuesMap(),
+                isUsed);
     }
 
     private static TopicCopy decode(TopicInfo topic) {

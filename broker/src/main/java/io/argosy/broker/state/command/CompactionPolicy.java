@@ -129,6 +129,17 @@ public record CompactionPolicy(
         return NONE.mergedWith(this, 0);
     }
 
+    public CompactionPolicy deletingFrom(long millis) {
+        return new CompactionPolicy(
+                givenCleanup,
+                givenDeleteRetentionMillis,
+                givenMinLagMillis,
+                givenMaxLagMillis,
+                givenDirtyRatio,
+                compactsFromMillis,
+                millis);
+    }
+
     /** Returns the change that gives any topic this policy. */
     public CompactionPolicy asReplacement() {
         return of(

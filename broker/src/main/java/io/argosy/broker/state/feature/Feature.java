@@ -272,7 +272,9 @@ public enum Feature {
     SEQUENCE_PURGES(23, "a purged topic frees the deduplication state of its producers"),
     /** A replacement stores a restore point. An older replica would not store it, and would misread it in a snapshot. */
     REPLACEMENT_POINTS(23, "running consumers read a replacement of a lost broker group from its start"),
-    /** The stored hosts of an ordered topic have UUIDs. An older leader would drop a host that was replaced. */
+    /** An older replica would drop the end of the grace period from the command. */
+    SPREAD_CLEANUP_GRACE(23, "a pending cleanup policy also waits on the new hosts of a spread"),
+    /** The stored hosts of an ordered topic have UUIDs, and outlast its deletion. An older replica would drop them. */
     ORDERED_HOST_UUIDS(23, "an ordered topic keeps the queues of a replaced broker group");
 
     /** The feature level of the original format, which has no optional features. */

@@ -51,6 +51,10 @@ public final class PartTable {
         this.topics = topics;
     }
 
+    boolean isEnabled(Feature feature) {
+        return featureEnabled.test(feature);
+    }
+
     /**
      * Connects the other tables, before the first entry is applied.
      *

@@ -24,12 +24,14 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.KeyRange;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.route.OrderedTopics;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -447,9 +449,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** A copy of a cluster must not route its clients to the original. Call it on the applier thread. */
     public void forgetOtherHosts() {
-        for (TopicView topic :
-                topicsMatching(each -> !each.queueList().otherHosts().isEmpty())) {
-            replace(topic, topic.withQueueList(topic.queueList().withOtherHosts(ByteString.EMPTY)));
+        for (TopicView topic : allIncludingDeleted()) {
+            if (!topic.queueList().otherHosts().isEmpty()) {
+                replace(topic, topic.withQueueList(topic.queueList().withOtherHosts(ByteString.EMPTY)));
+            }
         }
     }
 
@@ -476,6 +479,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     private TopicView newTopic(String name, int queueCount, TopicSettings settings) {
+        long deletesFromMillis = parts.isEnabled(Feature.SPREAD_CLEANUP_GRACE)
+                ? settings.compaction().deletesFromMillis()
+                : 0;
         return new TopicView(
                 name,
                 nextId,
@@ -492,7 +498,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.publishSettings().withoutDefaults(),
                 /* pinned= */ settings.partitionMap().isPresent(),
                 settings.sizeLimit().orElse(RetentionSizeLimit.NONE),
-                settings.compaction().withoutDefaults(),
+                settings.compaction().withoutDefaults().deletingFrom(deletesFromMillis),
                 newQueueList(),
                 settings.partitionMap());
     }
@@ -700,7 +706,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
         boolean renamed = !topic.name().equals(name);
         restoreListeners.forEach(listener -> listener.onRestored(topic.topicId(), renamed, entryTimeMillis));
-        addCreatedTopic(topic.restoredAs(name, changedMillis));
+        boolean keepsHosts = !renamed && topic.hasListedHosts() && parts.isEnabled(Feature.ORDERED_HOST_UUIDS);
+        ByteString hosts =
+                keepsHosts ? OrderedTopics.awaitingAllHosts(topic.queueList().otherHosts()) : ByteString.EMPTY;
+        addCreatedTopic(topic.restoredAs(name, changedMillis, hosts));
         settingsChangeCount.incrementAndGet();
     }
 

@@ -93,6 +93,11 @@ public record TopicView(
         return all.filter((setting, value) -> setting != TopicSetting.TIMESTAMP_TYPE);
     }
 
+    /** Returns whether the stored queue list decides the topic's hosts. A partition map takes precedence. */
+    public boolean hasListedHosts() {
+        return isOrdered() && partitionMap.isEmpty();
+    }
+
     /** Returns whether a key keeps its queue while a broker group is down. */
     public boolean isOrdered() {
         return valueOf(TopicSetting.ORDERED) != 0;
@@ -316,9 +321,9 @@ public record TopicView(
                 : deleted.withPin(pinned, partitionMap.map(PartitionMap::withoutPending));
     }
 
-    TopicView restoredAs(String newName, long newChangedMillis) {
+    TopicView restoredAs(String newName, long newChangedMillis, ByteString otherHosts) {
         return of(newName, topicId, settings().withChangeTime(newChangedMillis).withRestoreDeadline(0))
-                .withQueueList(queueList.withOtherHosts(ByteString.EMPTY));
+                .withQueueList(queueList.withOtherHosts(otherHosts));
     }
 
     TopicView withQueueList(StoredQueueList list) {

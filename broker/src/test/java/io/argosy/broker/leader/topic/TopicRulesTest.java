@@ -55,7 +55,8 @@ class TopicRulesTest {
                 .hasValueSatisfying(text -> assertThat(text).contains("broker group g2"));
         assertRejected(plan(creation(TopicType.FIFO, Source.BROADCAST), others), Cause.TEMPORARY, "g2");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "g2");
-        assertRejected(plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2)), others), Cause.TEMPORARY, "g2");
+        assertRejected(
+                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true), others), Cause.TEMPORARY, "g2");
     }
 
     @ParameterizedTest
@@ -66,7 +67,7 @@ class TopicRulesTest {
         for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
         }
-        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2)), others));
+        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true), others));
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
         plans.add(plan(new Alter(TOPIC, settings(type, 4), false, 0, List.of()), others));
 
@@ -104,18 +105,61 @@ class TopicRulesTest {
     }
 
     @Test
-    void orderedTopicGainsHostsOnlyUntilItsFirstMessage() {
-        var ordered = TopicSettings.of(TopicValues.NONE.with(TopicSetting.ORDERED, 1), KafkaSettings.NONE, 2);
-        var creation = new Create(TOPIC, ordered, Source.BROADCAST, List.of());
-        Optional<TopicCopy> copy = Optional.of(TopicCopy.of(ordered));
-        var used = new TreeMap<>(
-                Map.of("g2", new TopicReport(copy, List.of(), Optional.empty(), /* hasHadMessages= */ true)));
+    void usedQueueListGetsNoFurtherHost() {
+        for (TopicChange change : orderedChanges(2)) {
+            assertRejected(plan(change, orderedOnSecond(Map.of(), true)), Cause.PRECONDITION, "would move keys");
+        }
+    }
 
-        assertThat(plan(creation, reportedBySecond(copy, List.of()))).isInstanceOf(Accepted.class);
-        assertRejected(
-                plan(creation, new TopicCopies("g1", used, List.of(), List.of(), Optional.empty(), List.of())),
-                Cause.PRECONDITION,
-                "would move keys");
+    @Test
+    void unusedQueueListGetsFurtherHostsExceptByASpread() {
+        for (TopicChange change : orderedChanges(2)) {
+            boolean isSpread = change instanceof Create creation && creation.source() == Source.SPREAD;
+            assertThat(plan(change, orderedOnSecond(Map.of(), false)))
+                    .isInstanceOf(isSpread ? Rejected.class : Accepted.class);
+        }
+    }
+
+    @Test
+    void listedHostGetsExactlyItsQueuesBack() {
+        TopicCopies others = orderedOnSecond(Map.of("g1", 2), true);
+
+        orderedChanges(2).forEach(change -> accepted(change, others));
+        orderedChanges(3).forEach(change -> assertRejected(plan(change, others), Cause.PRECONDITION, "--queues 2"));
+        assertRejected(plan(creation(TopicType.NORMAL, Source.OPERATOR), others), Cause.PRECONDITION, "--queues 2");
+    }
+
+    @Test
+    void queueListWithAnUnreachableHostMayBeInUse() {
+        var reports = orderedOnSecond(Map.of("g3", 2), false).reports();
+        var others = new TopicCopies("g1", reports, List.of("g3"), List.of(), Optional.of("g3"), List.of("g3"));
+
+        assertRejected(plan(orderedChanges(2).get(0), others), Cause.TEMPORARY, "forget g3");
+    }
+
+    @Test
+    void laterStepOfAnUndeletionJoinsTheCopiesOfTheEarlierOnes() {
+        accepted(new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false), orderedOnSecond(Map.of(), true));
+    }
+
+    private static TopicSettings ordered(int queueCount) {
+        return TopicSettings.of(TopicValues.NONE.with(TopicSetting.ORDERED, 1), KafkaSettings.NONE, queueCount)
+                .withRetention(Duration.ofDays(3));
+    }
+
+    private static List<TopicChange> orderedChanges(int queueCount) {
+        return List.of(
+                new Create(TOPIC, ordered(queueCount), Source.OPERATOR, List.of()),
+                new Create(TOPIC, ordered(queueCount), Source.BROADCAST, List.of()),
+                new Create(TOPIC, ordered(queueCount), Source.SPREAD, List.of()),
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true));
+    }
+
+    private static TopicCopies orderedOnSecond(Map<String, Integer> otherHostQueues, boolean isUsed) {
+        var report = new TopicReport(
+                Optional.of(TopicCopy.of(ordered(2))), List.of(), Optional.empty(), otherHostQueues, isUsed);
+        return new TopicCopies(
+                "g1", new TreeMap<>(Map.of("g2", report)), List.of(), List.of(), Optional.empty(), List.of());
     }
 
     @Test

@@ -22,7 +22,7 @@ public enum ErrorReason {
     SECRET_MISMATCH,
     /** A replica did not respond to a bootstrap, and may still be starting. */
     REPLICA_UNREACHABLE,
-    /** The topic was not found because its broker group is down, so creating it would duplicate it. */
+    /** The topic was not found because its broker group is down or has lost it, so an ordinary creation is no remedy. */
     HOST_DOWN;
 
     /** Returns {@link #OTHER} for the reason of a newer version. */

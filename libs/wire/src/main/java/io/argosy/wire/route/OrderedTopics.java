@@ -1,6 +1,7 @@
 package io.argosy.wire.route;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v1.PartitionMapInfo;
 import io.argosy.proto.v1.QueueList;
 import io.argosy.proto.v1.TopicRoute;
@@ -20,6 +21,8 @@ import java.util.function.Predicate;
  */
 public final class OrderedTopics {
 
+    private static final ByteString UUID_OF_NO_GROUP = ByteString.copyFrom(new byte[16]);
+
     private OrderedTopics() {}
 
     /** Returns whether servers remember the topic while its broker group is down, so that no send creates it elsewhere. */
@@ -27,13 +30,45 @@ public final class OrderedTopics {
         return topic.getOrdered() || TopicPlacementPolicy.isImmovable(topic);
     }
 
-    /** Explains why an ordered topic is neither spread nor drained, and how to change that. */
+    /** Explains why an ordered topic gets no other broker groups, and how to change that. */
     public static String fixedHostsText(String topic) {
         return "topic " + topic
-                + " is ordered, and a change of its broker groups would move keys to other queues. The replacement of a lost"
-                + " host gets its queues back with 'argosy topic create --ordered --broker-group'. For any other change, stop its"
-                + " producers, let its consumers catch up, then run: argosy topic alter --no-ordered "
+                + " is ordered, and a change of its broker groups would move keys to other queues. Stop its producers, let"
+                + " its consumers catch up, then run: argosy topic alter --no-ordered "
                 + ShellQuoting.quoteLastArgument(topic);
+    }
+
+    /** Explains that a host in the queue list lacks the topic, and how to repair that. */
+    public static String missingQueuesText(String topic, String host, int queueCount) {
+        return "the " + queueCount + " queues of ordered topic " + topic + " in broker group " + host
+                + " are missing, so the sends of their keys fail. " + missingQueuesRemedy(topic, host, queueCount);
+    }
+
+    public static String missingQueuesRemedy(String topic, String host, int queueCount) {
+        return "If they were deleted, use 'argosy topic undelete --broker-group " + host
+                + "'. To give them up, which moves keys, use 'argosy topic alter --reset-queue-list'. To create them again in"
+                + " that broker group or in its replacement, run: " + recreationCommand(topic, host, queueCount);
+    }
+
+    public static String recreationCommand(String topic, String host, int queueCount) {
+        return "argosy topic spread --broker-group " + host + " --queues " + queueCount + " "
+                + ShellQuoting.quoteLastArgument(topic);
+    }
+
+    /** Parses the other hosts as a topic stores them. */
+    public static List<QueueList.OtherHost> parseHosts(ByteString stored) {
+        try {
+            return QueueList.parseFrom(stored).getOtherHostsList();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("the stored hosts of a topic are malformed", e);
+        }
+    }
+
+    /** Returns the stored hosts of a restored topic. Like a replaced host, each stays in the list until it has the topic again. */
+    public static ByteString awaitingAllHosts(ByteString stored) {
+        var list = QueueList.newBuilder();
+        parseHosts(stored).forEach(host -> list.addOtherHosts(host.toBuilder().setGroupUuid(UUID_OF_NO_GROUP)));
+        return list.build().toByteString();
     }
 
     /** The available broker groups decide, so that an operator can give up the order during an outage. */

@@ -188,7 +188,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             return TopicPlacementPolicy.singleHostReason(TopicInfo.newBuilder().setCompaction(cleanup));
         }
         return brokerGroupsProblem(desired, current, hosts)
-                .or(() -> expansionProblem(type, current, hosts))
+                .or(() -> expansionProblem(desired, type, current, hosts))
                 .or(() -> queues.flatMap(count -> queueCountError(count, type, current, hosts)));
     }
 
@@ -231,7 +231,11 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                         + ", but the broker groups that accept topics are " + available);
     }
 
-    private static Optional<String> expansionProblem(TopicType type, TopicState current, List<String> hosts) {
+    private Optional<String> expansionProblem(
+            Resource<TopicState, AlterTopicRequest.Builder> desired,
+            TopicType type,
+            TopicState current,
+            List<String> hosts) {
         List<String> added = current.brokerGroupsWithoutTopic(hosts);
         boolean changesFifo = !added.isEmpty() || type != current.settings().getType();
         if (type == TopicType.TOPIC_TYPE_FIFO && hosts.size() > 1 && changesFifo) {
@@ -243,12 +247,15 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             return Optional.of(
                     "the type cannot change to or from priority while broker groups are added; apply one change at a time");
         }
-        return current.exists() && !added.isEmpty()
-                ? TopicBrokerGroupSpreader.reasonNotToSpread(current.settings().toBuilder()
-                        .setType(type)
-                        .clearCompaction()
-                        .build())
-                : Optional.empty();
+        if (!current.exists() || added.isEmpty()) {
+            return Optional.empty();
+        }
+        TopicInfo whenSpread = current.settings().toBuilder()
+                .setType(type)
+                .setOrdered(TopicUpdate.staysOrdered(desired, current))
+                .clearCompaction()
+                .build();
+        return TopicBrokerGroupSpreader.rejectionForOlderBrokers(admin, whenSpread, cluster.brokerGroups(added));
     }
 
     private static Optional<String> queueCountError(

@@ -75,6 +75,13 @@ record TopicUpdate(
                         .orElse(pinned);
     }
 
+    /** Returns whether the topic is ordered while it is spread. A file gives up the order before a spread, and sets it afterwards. */
+    static boolean staysOrdered(Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
+        var declared = AlterTopicRequest.newBuilder().setOrdered(true);
+        desired.values().forEach(value -> value.applyTo(declared));
+        return current.settings().getOrdered() && declared.getOrdered();
+    }
+
     private boolean usesPartitionMap() {
         return usesPartitionMap(desiredTopic, oldState, hostingBrokerGroups);
     }
@@ -191,9 +198,11 @@ record TopicUpdate(
                         .build());
     }
 
-    private static PlannedChange plannedAlteration(SpreadTopicRequest spread, AlterTopicRequest alter) {
-        TopicInfo.Builder like =
-                TopicValues.of(alter).writeTo(spread.getLike().toBuilder()).clearType();
+    private PlannedChange plannedAlteration(SpreadTopicRequest spread, AlterTopicRequest alter) {
+        TopicInfo.Builder like = TopicValues.of(alter)
+                .writeTo(spread.getLike().toBuilder())
+                .clearType()
+                .setOrdered(staysOrdered(desiredTopic, oldState));
         like.setQueueCount(Math.max(like.getQueueCount(), alter.getQueueCount()));
         return PlannedChange.newBuilder()
                 .setSpread(spread.toBuilder().setLike(like))
@@ -206,11 +215,12 @@ record TopicUpdate(
             create(buildAlterRequest(oldState));
         } else if (!added.isEmpty() && !usesPartitionMap()) {
             // The added broker groups copy the settings, and may not accept the old type or reserve.
-            // An ordered topic cannot be spread, so that setting follows.
-            alter(buildAlterRequest(cluster.topic(desiredTopic.name())).toBuilder()
-                    .clearQueueCount()
-                    .clearOrdered()
-                    .build());
+            var settings = buildAlterRequest(cluster.topic(desiredTopic.name())).toBuilder()
+                    .clearQueueCount();
+            if (settings.getOrdered()) {
+                settings.clearOrdered();
+            }
+            alter(settings.build());
             runner.runOnBrokerGroups(
                     List.of(),
                     fanOut -> TopicBrokerGroupSpreader.spread(
@@ -227,14 +237,19 @@ record TopicUpdate(
 
     /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
     private OptionalInt addedQueues() {
+        List<String> added = oldState.brokerGroupsWithoutTopic(hostingBrokerGroups);
         int queues = buildAlterRequest(oldState).getQueueCount();
+        int moreQueues = queues - oldState.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED);
+        // The replacement of a host of an ordered topic needs that host's count.
+        Integer listed = oldState.settings().getOtherHostQueuesMap().get(added.get(0));
+        if (listed != null
+                && staysOrdered(desiredTopic, oldState)
+                && (queues == 0 || listed * added.size() <= moreQueues)) {
+            return OptionalInt.of(listed);
+        }
         return queues == 0 || oldState.settings().getType() == TopicType.TOPIC_TYPE_PRIORITY
                 ? OptionalInt.empty()
-                : OptionalInt.of(Math.min(
-                        queues / hostingBrokerGroups.size(),
-                        (queues - oldState.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED))
-                                / oldState.brokerGroupsWithoutTopic(hostingBrokerGroups)
-                                        .size()));
+                : OptionalInt.of(Math.min(queues / hostingBrokerGroups.size(), moreQueues / added.size()));
     }
 
     private AlterTopicRequest buildAlterRequest(TopicState current) {

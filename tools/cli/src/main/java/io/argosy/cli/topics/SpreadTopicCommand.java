@@ -22,9 +22,12 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.route.OrderedTopics;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -113,8 +116,8 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
                 .map(hosts -> hosts.get(0))
                 .filter(host -> !List.of(host.group()).containsAll(targets))
                 .map(GroupResult::response)
-                .filter(topic ->
-                        TopicBrokerGroupSpreader.reasonNotToSpread(topic).isEmpty())
+                .filter(topic -> ResourceNames.creatableBySend(topic.getName())
+                        && reasonToStay(topic).isEmpty())
                 .map(TopicInfo::getName)
                 .toList();
         consequences.review(connection, TopicConsequences.ofSecondHost(gettingSecondHost), dryRun);
@@ -131,6 +134,14 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             }
         }
         print(rows);
+    }
+
+    /** Returns why {@code --all} does not select the topic. */
+    private static Optional<String> reasonToStay(TopicInfo topic) {
+        Optional<String> singleHost = TopicPlacementPolicy.singleHostReason(topic);
+        return singleHost.isEmpty() && topic.getOrdered()
+                ? Optional.of(OrderedTopics.fixedHostsText(topic.getName()))
+                : singleHost;
     }
 
     private void print(List<Row> rows) {
@@ -181,11 +192,12 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             return List.of();
         }
         TopicInfo settings = topic.newestSettings();
-        var reason = TopicBrokerGroupSpreader.reasonNotToSpread(settings);
+        if (allTopics && !ResourceNames.creatableBySend(settings.getName())) {
+            return List.of();
+        }
+        Optional<String> reason = reasonToStay(settings);
         if (allTopics && reason.isPresent()) {
-            if (ResourceNames.creatableBySend(settings.getName())) {
-                connection.printNote("note: topic " + settings.getName() + " was not spread: " + reason.get());
-            }
+            connection.printNote("note: topic " + settings.getName() + " was not spread: " + reason.get());
             return List.of();
         }
         try {

@@ -5,6 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
@@ -12,6 +13,7 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CheckChangesRequest;
+import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.PlannedChange;
@@ -36,15 +38,24 @@ import java.util.TreeMap;
 public final class TopicBrokerGroupSpreader {
     private TopicBrokerGroupSpreader() {}
 
-    /** Returns why the topic cannot span more broker groups, or empty if it can. */
-    public static Optional<String> reasonNotToSpread(TopicInfo topic) {
-        if (topic.getOrdered() && TopicPlacementPolicy.singleHostReason(topic).isEmpty()) {
+    /** Returns the reason for a rejection that the targets might not give themselves, because they are older. */
+    public static Optional<String> rejectionForOlderBrokers(AdminClient admin, TopicInfo topic, List<Group> targets) {
+        if (!ResourceNames.creatableBySend(topic.getName())) {
+            return Optional.of(
+                    "topic " + topic.getName() + " is created automatically by each broker group that needs it");
+        }
+        Optional<String> singleHost = TopicPlacementPolicy.singleHostReason(topic);
+        if (singleHost.isEmpty()
+                && topic.getOrdered()
+                && !targets.stream().allMatch(to -> checksQueueLists(admin, to))) {
             return Optional.of(OrderedTopics.fixedHostsText(topic.getName()));
         }
-        return ResourceNames.creatableBySend(topic.getName())
-                ? TopicPlacementPolicy.singleHostReason(topic)
-                : Optional.of(
-                        "topic " + topic.getName() + " is created automatically by each broker group that needs it");
+        return singleHost;
+    }
+
+    private static boolean checksQueueLists(AdminClient admin, Group target) {
+        var caller = admin.request(target, stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()));
+        return caller.getFeatureLevel() >= Feature.ORDERED_HOST_UUIDS.level();
     }
 
     /**
@@ -66,7 +77,7 @@ public final class TopicBrokerGroupSpreader {
             boolean dryRun) {
         SpreadTopicRequest request = buildRequest(admin, fanOut, topic, hosts, queues);
         TopicInfo like = request.getLike();
-        CommandFailure.rejectIfPresent(reasonNotToSpread(like));
+        CommandFailure.rejectIfPresent(rejectionForOlderBrokers(admin, like, targets));
         admin.requireSupported(FeatureLevelCheck.of(like), targets);
         if (!dryRun) {
             return send(admin, fanOut, request, targets);

@@ -157,7 +157,7 @@ public record CreateTopic(
         CommandFailure.throwUsageErrorIf(
                 !priority && !pinned && queueCount != null && queueCount < count,
                 "--queues must be " + count + " or more, because each broker group needs at least one queue");
-        if (candidates.size() == 1 && count == 1) {
+        if (candidates.size() == 1 && count == 1 && !candidates.get(0).leaving()) {
             return candidates;
         }
         List<GroupResult<Optional<TopicInfo>>> found =
@@ -168,6 +168,15 @@ public record CreateTopic(
                 .toList();
         if (!hosts.isEmpty()) {
             return hosts;
+        }
+        if (fanOut.hasGroupSelection() && candidates.stream().anyMatch(Group::leaving)) {
+            List<String> accepting = BrokerGroupChooser.names(BrokerGroupChooser.nonDrainingGroups(admin.groups()));
+            CommandFailure.rejectIfPresent(
+                    BrokerGroupChooser.names(candidates).stream()
+                                    .filter(accepting::contains)
+                                    .count()
+                            < count,
+                    "a selected broker group is being drained; select another one, or run 'argosy broker-group undrain'");
         }
         List<Group> takers = BrokerGroupChooser.candidatesForTopic(
                 name, found.stream().map(GroupResult::group).toList());

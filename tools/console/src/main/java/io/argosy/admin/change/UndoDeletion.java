@@ -116,6 +116,7 @@ public record UndoDeletion(
                     .setReplace(replace)
                     .setReplacesAllCopies(
                             replace && kind == Kind.TOPIC && groups.size() > 1 && !fanOut.hasGroupSelection())
+                    .setOnlyCopy(kind == Kind.TOPIC && parts.size() == 1 && fanOut.hasGroupSelection())
                     .setChangedMillis(changedMillis)
                     .setDryRun(dryRun)
                     .build();

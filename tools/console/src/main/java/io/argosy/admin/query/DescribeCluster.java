@@ -117,7 +117,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                     problem = e.getMessage();
                     fanOut.printNote("only replica names and leaders are shown: " + problem);
                 }
-                waiting = StoredDataHealthCheck.issues(admin, observed, checkConsumerGroups);
+                waiting = StoredDataHealthCheck.issues(admin, cluster.groups(), observed, checkConsumerGroups);
             }
         } else {
             fanOut.printNote("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"

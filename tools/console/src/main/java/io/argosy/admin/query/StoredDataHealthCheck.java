@@ -17,6 +17,7 @@ import io.argosy.admin.health.NoLeaderDiagnosis;
 import io.argosy.admin.health.ObservedReplica;
 import io.argosy.admin.health.WaitingProducerRules;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.TopicParts;
 import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.TopicInfo;
@@ -24,6 +25,7 @@ import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.TransactionInfo;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,6 +37,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -59,7 +62,8 @@ final class StoredDataHealthCheck {
      * Returns the health issues of transactions, FIFO topics and, if {@code withGroups} is set, consumer groups. Does
      * not query replicas that are already known to be unresponsive, to avoid waiting for timeouts.
      */
-    static List<HealthIssue> issues(AdminClient admin, List<ObservedReplica> observed, boolean withGroups) {
+    static List<HealthIssue> issues(
+            AdminClient admin, List<Group> members, List<ObservedReplica> observed, boolean withGroups) {
         StoredDataHealthCheck check = new StoredDataHealthCheck(admin);
         List<Group> led = observed.stream()
                 .filter(replica ->
@@ -83,6 +87,7 @@ final class StoredDataHealthCheck {
         if (led.size() > 1 || withGroups) {
             check.checkImmovableTopics(
                     led,
+                    BrokerGroupChooser.names(members),
                     observed.stream().map(replica -> replica.group().name()).collect(Collectors.toSet()));
         }
         if (withGroups) {
@@ -152,8 +157,8 @@ final class StoredDataHealthCheck {
                         .put("seconds", seconds)));
     }
 
-    /** Checks for FIFO and pinned topics with independent copies, and for incomplete partition maps. */
-    private void checkImmovableTopics(List<Group> led, Set<String> registered) {
+    /** Checks for FIFO and pinned topics with independent copies, and for incomplete partition maps and queue lists. */
+    private void checkImmovableTopics(List<Group> led, List<String> members, Set<String> registered) {
         Set<String> listed = ConcurrentHashMap.newKeySet();
         Map<String, Map<String, TopicInfo>> copies = new TreeMap<>();
         queryAll(led, "topics", group -> {
@@ -175,6 +180,7 @@ final class StoredDataHealthCheck {
             boolean compacted = byBrokerGroup.values().stream()
                     .anyMatch(copy -> TopicPlacementPolicy.isCompacted(copy.getCompaction()));
             checkParts(topic, compacted, parts, listed, registered);
+            checkQueueList(topic, byBrokerGroup, group -> listed.contains(group) || !members.contains(group));
             long independentCopies = byBrokerGroup.entrySet().stream()
                     .map(copy -> copy.getValue().hasPartitionMap()
                             ? copy.getValue().getPartitionMap().getTopicUuid()
@@ -203,6 +209,20 @@ final class StoredDataHealthCheck {
                                 + " queues of all copies as partitions: " + unpinAdvice("", topic, compacted));
             }
         });
+    }
+
+    /** @param isChecked whether a broker group without a copy is known to lack the topic */
+    private void checkQueueList(String topic, Map<String, TopicInfo> copies, Predicate<String> isChecked) {
+        Map<String, Integer> missing = new TreeMap<>();
+        copies.values().forEach(copy -> missing.putAll(copy.getOtherHostQueuesMap()));
+        missing.keySet().removeIf(host -> copies.containsKey(host) || !isChecked.test(host));
+        missing.forEach((host, queues) -> issues.add(new HealthIssue(
+                HealthIssueKind.PART_MISSING,
+                topic,
+                "The queues of ordered topic " + topic + " in broker group " + host
+                        + " are missing, so the sends of their keys fail.",
+                OrderedTopics.missingQueuesRemedy(topic, host, queues),
+                JsonDocuments.newObject().put("brokerGroups", host).put("queues", queues))));
     }
 
     private static String beforeUnpin(String topic, Collection<TopicInfo> copies) {
