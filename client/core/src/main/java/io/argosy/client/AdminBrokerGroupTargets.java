@@ -8,12 +8,10 @@ import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.AdminCode;
-import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v2.Code;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,10 +55,8 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
 
     Cluster describeCluster() {
         CallbackDeadlockGuard.checkMayBlock();
-        var response = DescribeClusterResponse.newBuilder().addAllGroups(ArgosyClient.await(calls.brokerGroups()));
-        Cluster whole = new Cluster(ClusterDescription.of(response.build()).groups().stream()
-                .sorted(Comparator.comparing(Group::name))
-                .toList());
+        var description = ClusterDescription.of(ArgosyClient.await(calls.brokerGroups()));
+        Cluster whole = new Cluster(BrokerGroupChooser.members(description));
         for (String name : selectedGroups) {
             if (!whole.groupNames().contains(name)) {
                 throw notFound(

@@ -202,20 +202,14 @@ final class AdminClientTest {
     @Test
     void unresponsiveReplicaGetsAShortTimeoutUntilItRecovers() {
         try (AdminClient admin = admin(State.FROZEN, State.HEALTHY, State.HEALTHY)) {
-            assertThat(admin.requestEachReplica(group.replicas(), this::call)
-                            .get(0)
-                            .response())
+            assertThat(admin.requestEachReplica(group, this::call).get(0).response())
                     .isEmpty();
-            assertThat(admin.requestEachReplica(group.replicas(), this::call)
-                            .get(0)
-                            .response())
+            assertThat(admin.requestEachReplica(group, this::call).get(0).response())
                     .isEmpty();
             assertThat(elapsed()).isEqualTo(TIMEOUT.plus(TIMEOUT.dividedBy(5)));
 
             states.put("127.0.0.1:1", State.HEALTHY);
-            assertThat(admin.requestEachReplica(group.replicas(), this::call)
-                            .get(0)
-                            .response())
+            assertThat(admin.requestEachReplica(group, this::call).get(0).response())
                     .isPresent();
         }
     }

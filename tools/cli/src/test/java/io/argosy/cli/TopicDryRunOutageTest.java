@@ -9,10 +9,12 @@ import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerInternals;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.embedded.topology.Topology;
+import io.argosy.wire.testing.FakeIdentityProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dry runs end as their real runs do while broker group g3 is down and no name server lists it, and during a hand-over. */
 final class TopicDryRunOutageTest extends GrowingCluster {
+
+    private FakeIdentityProvider provider;
 
     @Override
     Topology withSettings(Topology topology) {
@@ -33,6 +37,8 @@ final class TopicDryRunOutageTest extends GrowingCluster {
         start(3);
         awaitAllLeaders();
         awaitCommand().untilAsserted(() -> createTopic("reachable --broker-group g1,g2 --pin --if-not-exists"));
+        provider = new FakeIdentityProvider();
+        runOk("g1", "cluster oidc add " + provider.url() + " --audience argosy");
         createTopic("local --broker-group g1 --retention 1d");
         createTopic("spread --broker-group g1,g2");
         createTopic("split --broker-group g1,g3 --queues 4");
@@ -62,6 +68,11 @@ final class TopicDryRunOutageTest extends GrowingCluster {
         restartNameServer();
         awaitAllLeaders();
         awaitCommand().untilAsserted(() -> assertThat(replicaCounts()).containsExactly("1", "1", "0"));
+    }
+
+    @AfterAll
+    void stopProvider() {
+        provider.close();
     }
 
     private List<String> replicaCounts() throws IOException {
@@ -100,6 +111,14 @@ final class TopicDryRunOutageTest extends GrowingCluster {
     @Test
     void reloadNamesTheMissingBrokerGroup() {
         run("raft reload --all").assertErrContains("not reloaded: broker group g3 is down");
+    }
+
+    @Test
+    void tokenTestAsksTheOtherBrokerGroupsAndNamesTheMissingOne() {
+        Run test = run("cluster oidc test");
+
+        assertThat(test.exitCode()).as(test.err()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(test.out()).contains("broker-group forget g3").containsOnlyOnce("was not tested");
     }
 
     private Run runAtNameServer(String command) {

@@ -252,7 +252,7 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns each replica's own status, or the error that prevented its response. */
     public List<ReplicaResult<DescribeReplicaResponse>> describeEachReplica(Group group) {
-        return requestEachReplica(group.replicas(), tokenAttemptsIn(group), AdminClient::describeReplica);
+        return requestReplicas(group.replicas(), tokenAttemptsIn(group), AdminClient::describeReplica);
     }
 
     public DescribeReplicaResponse describeReplicaAt(String address) {
@@ -392,13 +392,24 @@ public final class AdminClient implements AutoCloseable {
         }
     }
 
-    /** Sends the request to the replicas in parallel, and returns their results in the same order. */
+    /** Sends the request to all replicas of a broker group. An absent one yields one failure, for a replica with the address "NAME/*". */
     public <T extends Message> List<ReplicaResult<T>> requestEachReplica(
-            List<Replica> replicas, Function<AdminBlockingStub, T> call) {
-        return requestEachReplica(replicas, TOKEN_ATTEMPTS_MAX, call);
+            Group group, Function<AdminBlockingStub, T> call) {
+        if (KnownOutages.isAbsent(group)) {
+            var unknown = new Replica(0, group.name() + "/*", "", false);
+            var failure = CommandFailure.unreachable(KnownOutages.absenceText(group));
+            return List.of(new ReplicaResult<>(unknown, Optional.empty(), Optional.of(failure)));
+        }
+        return requestReplicas(group.replicas(), call);
     }
 
-    private <T extends Message> List<ReplicaResult<T>> requestEachReplica(
+    /** Sends the request to the replicas in parallel, and returns their results in the same order. */
+    public <T extends Message> List<ReplicaResult<T>> requestReplicas(
+            List<Replica> replicas, Function<AdminBlockingStub, T> call) {
+        return requestReplicas(replicas, TOKEN_ATTEMPTS_MAX, call);
+    }
+
+    private <T extends Message> List<ReplicaResult<T>> requestReplicas(
             List<Replica> replicas, int tokenAttempts, Function<AdminBlockingStub, T> call) {
         return ParallelRequests.start(replicas, replica -> requestReplica(replica, tokenAttempts, call)).stream()
                 .map(Supplier::get)

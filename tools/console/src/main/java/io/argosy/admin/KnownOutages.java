@@ -3,6 +3,7 @@ package io.argosy.admin;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Outage;
 import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.wire.route.OutageRemedy;
 import java.util.List;
 
 /** Decides for which broker groups a read-only operation does not wait (docs/adr/0127). */
@@ -41,9 +42,8 @@ public final class KnownOutages {
 
     /** Explains an {@linkplain #isAbsent absent} broker group to an operator. */
     public static String absenceText(Group group) {
-        return "broker group " + group.name() + " is down, or is not registered with the name server that responded."
-                + " Start it. Only if its data is permanently lost, run 'argosy broker-group forget " + group.name()
-                + "'";
+        return "broker group " + group.name() + " is down, or is not registered with the name server that responded. "
+                + OutageRemedy.of(group.name());
     }
 
     /** Closed connections show at once that the processes have stopped, also at an older name server. */

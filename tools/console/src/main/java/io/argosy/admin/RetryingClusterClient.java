@@ -3,14 +3,11 @@ package io.argosy.admin;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
-import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.Producer;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.wire.text.Durations;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -139,14 +136,11 @@ public final class RetryingClusterClient implements AutoCloseable {
         return describe(config.timeout());
     }
 
-    /** The groups of the result include the absent ones, so that tools treat those like any other that is down. */
+    /** The groups of the result include the absent ones. */
     public ClusterDescription describe(Duration time) {
         try {
             ClusterDescription cluster = request(time, asked -> asked.describeCluster(time));
-            List<Group> members = new ArrayList<>(cluster.groups());
-            members.addAll(cluster.absentGroups());
-            members.sort(Comparator.comparing(Group::name));
-            return new ClusterDescription(members, cluster.refused());
+            return new ClusterDescription(BrokerGroupChooser.members(cluster), cluster.refused());
         } catch (ArgosyException.NotReachable e) {
             // Omit the hint about a missing leader, because describing the cluster does not need a leader.
             throw CommandFailure.unreachable(ConnectionFailureProbe.explainFailure(config, e.getMessage(), ""));

@@ -65,7 +65,6 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private final LongSupplier nanoClock;
     private final MissingPermissionTracker missingPermissionTracker;
     private volatile AccessTable table = AccessTable.NONE;
-    private volatile List<Grant> grantsToAllUsers = List.of();
 
     /** When each user's old secret, which is still valid during a rotation, last signed a request here. */
     private final Map<String, Long> oldSecretLastUsedNanos = new ConcurrentHashMap<>();
@@ -117,9 +116,6 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                             .filter(user -> user.getSecretsCount() > 1)
                             .map(User::getName)
                             .toList());
-            grantsToAllUsers = content.getGrantsList().stream()
-                    .filter(grant -> grant.getUser().equals(AccessTable.WILDCARD_USER))
-                    .toList();
         } catch (InvalidProtocolBufferException e) {
             log.error(
                     "cannot read the users and permissions; the previous ones still apply version={}",
@@ -150,9 +146,15 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                 .toList();
     }
 
+    private List<Grant> grantsToAllUsers() {
+        return table.settings().getGrantsList().stream()
+                .filter(grant -> grant.getUser().equals(AccessTable.WILDCARD_USER))
+                .toList();
+    }
+
     /** Returns the resources on which all users were granted the manage permission, which is usually a mistake. */
     public List<String> resourcesManagedByAllUsers() {
-        return grantsToAllUsers.stream()
+        return grantsToAllUsers().stream()
                 .filter(grant -> grant.getAction() == GrantedAction.GRANTED_ACTION_MANAGE)
                 .map(Grant::getResource)
                 .toList();
@@ -161,7 +163,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     /** Like {@link #resourcesManagedByAllUsers}, for the operations of Kafka's ACLs. Each result is an action and its resource. */
     public List<String> kafkaChangesAllowedToAllUsers() {
         List<String> permissions = new ArrayList<>();
-        for (Grant grant : grantsToAllUsers) {
+        for (Grant grant : grantsToAllUsers()) {
             Action.of(grant.getAction())
                     .filter(action -> action.isKafkaOperation() && action.allowsChanges())
                     .ifPresent(action -> permissions.add(action.label() + " " + grant.getResource()));

@@ -13,6 +13,7 @@ import io.argosy.broker.state.directory.PeerTopicTable;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.wire.error.ErrorReason;
 import io.argosy.wire.route.OrderedTopics;
+import io.argosy.wire.route.OutageRemedy;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -97,7 +98,7 @@ public final class ImmovableTopicHosts {
                 ErrorCode.TOPIC_NOT_FOUND,
                 ErrorReason.HOST_DOWN,
                 "topic " + topic + " is not hosted here: it is an ordered, pinned or FIFO topic of broker group " + host
-                        + ", which is unavailable. " + Members.remedy(host));
+                        + ", which is unavailable. " + OutageRemedy.of(host));
     }
 
     /** Returns the topics that only this replica remembers, by host. */

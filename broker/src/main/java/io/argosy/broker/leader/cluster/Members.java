@@ -48,11 +48,6 @@ public final class Members {
         this.surveyor = new PeerSurveyor(this, dependencies.network(), dependencies.timers());
     }
 
-    /** Returns what an operator does about a broker group that is down. */
-    public static String remedy(String name) {
-        return "Start it. Only if its data is permanently lost, run 'argosy broker-group forget " + name + "'";
-    }
-
     public NameServerView nameServers() {
         return dependencies.routes();
     }

@@ -117,16 +117,18 @@ public final class PartitionMapOwner {
 
     /** Makes a dry run of {@link #pin}, and of a {@link #grow} that follows it. See {@link PartRound#check} for the user. */
     public CompletableFuture<Void> checkPin(Optional<String> user, TopicView unpinned, int count, List<String> groups) {
-        return change(unpinned, (topic, round) -> {
-            if (topic.pinned()) {
-                return completedFuture(null);
-            }
-            PartitionMap map = planPin(round, topic);
-            PartitionMap grown = plan(round, map, topic.type(), Math.max(count, map.size()), groups);
-            return grown.size() == map.size()
-                    ? completedFuture(null)
-                    : round.check(user, grown, topic.topicId(), List.of());
-        });
+        return cluster.members()
+                .lookUp(groups)
+                .thenCompose(known -> change(unpinned, (topic, round) -> {
+                    if (topic.pinned()) {
+                        return completedFuture(null);
+                    }
+                    PartitionMap map = planPin(round, topic);
+                    PartitionMap grown = plan(round, map, topic.type(), Math.max(count, map.size()), groups);
+                    return grown.size() == map.size()
+                            ? completedFuture(null)
+                            : round.check(user, grown, topic.topicId(), List.of());
+                }));
     }
 
     private PartitionMap planPin(PartRound round, TopicView topic) {

@@ -7,6 +7,7 @@ import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
+import io.argosy.wire.route.OutageRemedy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -81,11 +82,12 @@ final class PeerSurveyor {
         links.values().stream().filter(link -> link.delays(request)).forEach(link -> {
             link.unresponsive = true;
             link.endProbe();
+            String name = link.toPeer().listing().name();
             log.info(
                     "Kafka clients cannot use new topics, because a broker group does not respond on its admin ports."
-                            + " Start it. Only if its data is permanently lost, run 'argosy broker-group forget'"
-                            + " group={} reason={}",
-                    link.toPeer().listing().name(),
+                            + " {} group={} reason={}",
+                    OutageRemedy.of(name),
+                    name,
                     link.lastFailure);
         });
         advance();

@@ -4,7 +4,6 @@ import static io.argosy.broker.leader.topic.TopicPlan.Cause.INVALID;
 import static io.argosy.broker.leader.topic.TopicPlan.Cause.PRECONDITION;
 import static io.argosy.broker.leader.topic.TopicPlan.Cause.TEMPORARY;
 
-import io.argosy.broker.leader.cluster.Members;
 import io.argosy.broker.leader.cluster.TopicCopies;
 import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.leader.cluster.TopicSurveyor.TopicReport;
@@ -17,6 +16,7 @@ import io.argosy.broker.state.topic.TopicSettingsCheck;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.OrderedTopics;
+import io.argosy.wire.route.OutageRemedy;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
@@ -228,7 +228,7 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
             String group = unreachable.get(0);
             throw new Rejection(
                     TEMPORARY,
-                    "broker group " + group + " is unreachable, so nothing was changed. " + Members.remedy(group));
+                    "broker group " + group + " is unreachable, so nothing was changed. " + OutageRemedy.of(group));
         }
     }
 

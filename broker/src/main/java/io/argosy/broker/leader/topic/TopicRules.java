@@ -5,7 +5,6 @@ import static io.argosy.broker.leader.topic.TopicPlan.Cause.INVALID;
 import static io.argosy.broker.leader.topic.TopicPlan.Cause.NOT_FOUND;
 import static io.argosy.broker.leader.topic.TopicPlan.Cause.PRECONDITION;
 
-import io.argosy.broker.leader.cluster.Members;
 import io.argosy.broker.leader.cluster.TopicCopies;
 import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.leader.topic.TopicChange.Alter;
@@ -22,6 +21,7 @@ import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicSettingsCheck;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.OutageRemedy;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.text.SizeLimits;
 import java.util.ArrayList;
@@ -125,7 +125,7 @@ public final class TopicRules {
 
     private String replacementWarning(String host) {
         return "topic " + name + " was last hosted on broker group " + host
-                + ", which is down, so it exists twice if that broker group returns. " + Members.remedy(host);
+                + ", which is down, so it exists twice if that broker group returns. " + OutageRemedy.of(host);
     }
 
     private Accepted alter(Alter requested) {

@@ -2,7 +2,7 @@ package io.argosy.client.internal;
 
 import com.google.protobuf.Message;
 import io.argosy.proto.v1.AdminStatus;
-import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.ListTopicsResponse;
 import io.argosy.proto.v2.Code;
@@ -10,7 +10,6 @@ import io.argosy.proto.v2.Status;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -36,22 +35,22 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner signer, Duration 
     }
 
     /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
-    public CompletableFuture<List<GroupView>> brokerGroups() {
+    public CompletableFuture<DescribeClusterResponse> brokerGroups() {
         return brokerGroups(link.nanoTime() + timeout.toNanos(), 0);
     }
 
-    private CompletableFuture<List<GroupView>> brokerGroups(long deadlineNanos, int round) {
+    private CompletableFuture<DescribeClusterResponse> brokerGroups(long deadlineNanos, int round) {
         Duration left = Duration.ofNanos(deadlineNanos - link.nanoTime());
         Duration usual = link.settings()
                 .requestTimeout()
                 .multipliedBy(link.settings().accessPoints().size());
         return link.discoverGroups(left.compareTo(usual) < 0 ? left : usual)
-                .thenApply(groups -> {
-                    if (groups.isEmpty()) {
+                .thenApply(cluster -> {
+                    if (cluster.getGroupsCount() + cluster.getAbsentGroupsCount() == 0) {
                         throw new CallFailure(
                                 CallFailure.Kind.NOT_REACHABLE, 0, "no broker group is registered; start the brokers");
                     }
-                    return groups;
+                    return cluster;
                 })
                 .exceptionallyCompose(failure -> {
                     long waitMillis = link.backoffMillis(round);

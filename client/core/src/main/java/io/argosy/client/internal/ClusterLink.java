@@ -3,7 +3,6 @@ package io.argosy.client.internal;
 import com.google.protobuf.ByteString;
 import io.argosy.client.internal.FailoverCall.Spec;
 import io.argosy.proto.v1.DescribeClusterResponse;
-import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatch;
 import io.grpc.CallOptions;
@@ -329,13 +328,11 @@ public final class ClusterLink implements AutoCloseable {
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    /** Returns all broker groups, including the absent ones. Tracks their leaders, even if they host none of this client's topics. */
-    CompletableFuture<List<GroupView>> discoverGroups(Duration timeout) {
+    /** Describes the cluster, and tracks the leaders of all broker groups, even if they host none of this client's topics. */
+    CompletableFuture<DescribeClusterResponse> discoverGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {
             leaders.trackGroups(cluster);
-            List<GroupView> members = new ArrayList<>(cluster.getGroupsList());
-            members.addAll(cluster.getAbsentGroupsList());
-            return members;
+            return cluster;
         });
     }
 

@@ -108,8 +108,12 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports, Optional<P
         if (omitted.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(ControlCharEscaper.escape("warning: this promotion does not include the broker groups "
-                + omitted + ". If you are restoring them too, name a replica of every broker group with --admin"));
+        boolean isNamedByVerdict = verdict.isPresent() && verdict.get().getResult() != CheckResult.CHECK_RESULT_PASSED;
+        String warning = isNamedByVerdict
+                ? "note: if you are restoring the omitted broker groups too"
+                : "warning: this promotion does not include the broker groups " + omitted
+                        + ". If you are restoring them too";
+        return Optional.of(ControlCharEscaper.escape(warning + ", name a replica of every broker group with --admin"));
     }
 
     /** Returns the texts of each broker group's own checks, and then those of the verdict. */

@@ -32,6 +32,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -94,25 +95,13 @@ public final class BrokerGroupCommand extends ParentCommand {
 
         abstract void run(Group group, AdminClient admin);
 
-        /**
-         * Marks the broker group as draining or as serving again. Then waits until the name servers' routes reflect the
-         * change, so that the user's next command sees it.
-         */
+        /** Marks the broker group as draining or as serving again. */
         final void setDraining(Group group, boolean draining, AdminClient admin) {
             var stage = draining
                     ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING
                     : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
             admin.request(group, stub -> stub.changeStage(buildRequest(stage)));
-            admin.withRetries(
-                    () -> {
-                        if (admin.group(name).leaving() != draining) {
-                            throw CommandFailure.failed("broker group " + name
-                                    + " applied the change, but the name servers do not show the change in their routes yet. If"
-                                    + " this persists, upgrade the name servers");
-                        }
-                        return true;
-                    },
-                    failure -> true);
+            awaitRoutes(admin, name, listed -> listed.leaving() != draining);
         }
 
         static ChangeStageRequest buildRequest(BrokerGroupStage stage) {
@@ -314,27 +303,13 @@ public final class BrokerGroupCommand extends ParentCommand {
                         stub -> stub.forgetBrokerGroup(ForgetBrokerGroupRequest.newBuilder()
                                 .setName(name)
                                 .build()));
-                awaitRemovalFromMembers(admin);
+                awaitRoutes(admin, name, KnownOutages::isAbsent);
             }
             connection.printNote("note: ordered topics and partition maps keep the queues of " + name
                     + ", so that no key moves. To give up those queues, run"
                     + " 'argosy topic alter' with --reset-queue-list or --unpin");
             connection.printOneLineResult(
                     "BrokerGroupForgotten", JsonDocuments.newObject().put("name", name), "forgot broker group " + name);
-        }
-
-        /** Otherwise the next command could still wait for the broker group. */
-        private void awaitRemovalFromMembers(AdminClient admin) {
-            admin.withRetries(
-                    () -> {
-                        if (admin.groups().stream()
-                                .anyMatch(group -> group.name().equals(name) && KnownOutages.isAbsent(group))) {
-                            throw CommandFailure.failed(
-                                    "the change is stored, but the endpoint still lists broker group " + name);
-                        }
-                        return true;
-                    },
-                    failure -> true);
         }
 
         private String splitWarning(AdminClient admin) {
@@ -357,5 +332,20 @@ public final class BrokerGroupCommand extends ParentCommand {
                     : ". The Kafka transactions of these IDs then end without it. Their commits fail, and they can be partial: "
                             + String.join(", ", ids);
         }
+    }
+
+    /** Waits until the endpoint shows a stored change of a broker group, so that the user's next command sees it. */
+    private static void awaitRoutes(AdminClient admin, String name, Predicate<Group> isOutdated) {
+        admin.withRetries(
+                () -> {
+                    if (admin.groups().stream()
+                            .anyMatch(group -> group.name().equals(name) && isOutdated.test(group))) {
+                        throw CommandFailure.failed(
+                                "the change of broker group " + name
+                                        + " is stored, but the name servers do not show it yet. If this persists, upgrade the name servers");
+                    }
+                    return true;
+                },
+                failure -> true);
     }
 }

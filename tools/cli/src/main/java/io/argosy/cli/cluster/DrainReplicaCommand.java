@@ -259,7 +259,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
                 .flatMap(target ->
                         target.running.stream().map(replica -> SingleReplicaCommand.replica(target.group, replica)))
                 .toList();
-        for (var result : admin.requestEachReplica(
+        for (var result : admin.requestReplicas(
                 replicas,
                 stub -> stub.drain(DrainRequest.newBuilder().setUndo(!drained).build()))) {
             if (result.failure().isPresent()) {

@@ -6,7 +6,6 @@ import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.KnownOutages;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
@@ -106,7 +105,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         HoldFeaturesRequest request =
                 HoldFeaturesRequest.newBuilder().setLevel(level).build();
         List<ReplicaResult<HoldFeaturesResponse>> results =
-                admin.requestEachReplica(KnownOutages.replicasOf(group), stub -> stub.holdFeatures(request));
+                admin.requestEachReplica(group, stub -> stub.holdFeatures(request));
         List<CommandFailure> failures =
                 results.stream().flatMap(result -> result.failure().stream()).toList();
         for (CommandFailure failure : failures) {

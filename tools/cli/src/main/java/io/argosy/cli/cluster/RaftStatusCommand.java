@@ -65,7 +65,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                             .isPresent())
                     .toList();
             Stream<DescribeReplicaResponse> own =
-                    admin.requestEachReplica(unwilling, AdminClient::describeReplica).stream()
+                    admin.requestReplicas(unwilling, AdminClient::describeReplica).stream()
                             .flatMap(result -> result.response().stream());
             return new GroupStatus(status, "", drained(Stream.concat(Stream.of(status), own)));
         }

@@ -119,7 +119,7 @@ final class ReloadConfigCommand extends ClusterClientCommand implements Callable
 
     /** Reloads the other replicas even if one fails, and returns the exit code of the first failure. */
     private int reloadSeveral(AdminClient admin, List<ObservedReplica> replicas) {
-        List<ReplicaResult<ReloadResponse>> results = new ArrayList<>(admin.requestEachReplica(
+        List<ReplicaResult<ReloadResponse>> results = new ArrayList<>(admin.requestReplicas(
                 replicas.stream().map(ObservedReplica::replica).toList(), reload(false)));
         Map<Integer, String> deletions = new TreeMap<>();
         for (int i = 0; i < replicas.size(); i++) {
@@ -141,7 +141,7 @@ final class ReloadConfigCommand extends ClusterClientCommand implements Callable
             for (int i : deletions.keySet()) {
                 results.set(
                         i,
-                        admin.requestEachReplica(List.of(replicas.get(i).replica()), reload(true))
+                        admin.requestReplicas(List.of(replicas.get(i).replica()), reload(true))
                                 .get(0));
             }
         }

@@ -40,7 +40,7 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
     static <T extends Message> T callReplica(
             AdminClient admin, Group group, int id, Function<AdminBlockingStub, T> call) {
         AdminClient.ReplicaResult<T> result =
-                admin.requestEachReplica(List.of(replica(group, id)), call).get(0);
+                admin.requestReplicas(List.of(replica(group, id)), call).get(0);
         return result.response().orElseThrow(() -> result.failure().orElseThrow());
     }
 

@@ -103,7 +103,7 @@ final class SupportBundleWriter {
         List<CommandFailure> rejections = new ArrayList<>();
         for (Group group : groups) {
             for (ReplicaResult<DiagnosticsResponse> result :
-                    admin.requestEachReplica(group.replicas(), SupportBundleWriter::fetchDiagnostics)) {
+                    admin.requestEachReplica(group, SupportBundleWriter::fetchDiagnostics)) {
                 addReplica(group, result);
                 result.failure().filter(CommandFailure::isRejected).ifPresent(rejections::add);
             }

@@ -4,7 +4,6 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.KnownOutages;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.cli.basics.ParentCommand;
@@ -371,8 +370,7 @@ public final class AclCommand extends ParentCommand {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
         List<ReplicaResult<ListMissingRightsResponse>> results = new ClusterSettingsEditor(admin, connection::printNote)
-                .queryAll(group -> admin.requestEachReplica(
-                        KnownOutages.replicasOf(group), stub -> stub.listMissingRights(request)));
+                .queryAll(group -> admin.requestEachReplica(group, stub -> stub.listMissingRights(request)));
         List<ListMissingRightsResponse> responses =
                 results.stream().flatMap(result -> result.response().stream()).toList();
         if (responses.isEmpty()) {

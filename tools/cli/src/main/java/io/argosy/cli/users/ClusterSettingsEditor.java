@@ -498,8 +498,7 @@ public final class ClusterSettingsEditor {
         List<ReplicaResult<DescribeSettingsResponse>> lagging;
         do {
             lagging = this.<DescribeSettingsResponse>queryAll(group -> admin.requestEachReplica(
-                            group.replicas(),
-                            stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance())))
+                            group, stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance())))
                     .stream()
                     .filter(result -> result.response()
                             .filter(response -> response.hasTable()

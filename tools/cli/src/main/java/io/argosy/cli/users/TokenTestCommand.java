@@ -67,8 +67,7 @@ final class TokenTestCommand extends ClusterClientCommand implements Callable<In
     static List<Verdict> checkReplicas(AdminClient admin, CheckTokenRequest request) {
         return admin
                 .requestInParallel(
-                        admin.groups(),
-                        group -> admin.requestEachReplica(group.replicas(), stub -> stub.checkToken(request)))
+                        admin.groups(), group -> admin.requestEachReplica(group, stub -> stub.checkToken(request)))
                 .stream()
                 .flatMap(results -> results.get().stream())
                 .map(Verdict::new)

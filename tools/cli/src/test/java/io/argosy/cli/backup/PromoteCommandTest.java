@@ -147,7 +147,7 @@ final class PromoteCommandTest {
                 "does not include g3",
                 "now, if they keep running",
                 "restore all broker groups to " + BACKUP_END_OF_G3);
-        assertThat(run.err()).doesNotContain(ONE_TIME_VERDICT);
+        assertThat(run.err()).doesNotContain(ONE_TIME_VERDICT).containsOnlyOnce("does not include");
     }
 
     @Test

@@ -1,15 +1,24 @@
 package io.argosy.client.internal.admin;
 
+import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Decides which broker groups an admin operation uses. */
 public final class BrokerGroupChooser {
 
     private BrokerGroupChooser() {}
+
+    /** Returns all broker groups by name. Admin operations treat an absent one like any other that is down. */
+    public static List<Group> members(ClusterDescription cluster) {
+        return Stream.concat(cluster.groups().stream(), cluster.absentGroups().stream())
+                .sorted(Comparator.comparing(Group::name))
+                .toList();
+    }
 
     /** Returns the broker groups with a replica connected to a name server, or all groups if there are none. */
     public static List<Group> availableGroups(List<Group> groups) {
