@@ -2,9 +2,10 @@
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
 # Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium]
-#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem] [apicurio] [keycloak]
+#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem] [apicurio] [keycloak] [rocketmq]
 # The default is the tools in the first line. Only the long run needs the others: the Kubernetes servers, Apache Kafka with
-# its command-line tools, Kafka clients in several languages, MirrorMaker 2 and Debezium, a schema registry, and an identity provider.
+# its command-line tools, Kafka clients in several languages, MirrorMaker 2 and Debezium, a schema registry, an identity provider,
+# and the RocketMQ clusters that are migrated.
 # Exits with code 1 if a tool is missing afterwards.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
@@ -128,6 +129,13 @@ setup_kafka() {
   from_maven kafka benchmarks/peers/kafka/pom.xml
 }
 
+setup_rocketmq() {
+  local version
+  for version in 4.9.7 5.5.1; do
+    from_maven "rocketmq-$version" tools/cli/src/test/resources/migration/pom.xml "-Drocketmq.version=$version"
+  done
+}
+
 setup_kafka_clients() {
   local sources=chaos-tests/src/test/resources/kafka-applications version
   for version in 2.8.2 3.9.1 4.4.0; do
@@ -191,7 +199,7 @@ setup_chromium() {
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients, kafka-ecosystem, apicurio or keycloak." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients, kafka-ecosystem, apicurio, keycloak or rocketmq." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.

@@ -47,6 +47,8 @@ jobs:
         run: scripts/setup-tests.sh kafka-ecosystem apicurio
       - if: matrix.part == 'login'
         run: scripts/setup-tests.sh keycloak kafka-clients
+      - if: matrix.part == 'migration'
+        run: scripts/setup-tests.sh rocketmq
       - if: matrix.part != 'chart'
         run: scripts/verify.sh --strict --no-setup --long --part "$PART"
       # The chart's pods run in network namespaces that only root can connect.

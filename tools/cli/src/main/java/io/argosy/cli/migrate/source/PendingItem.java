@@ -8,7 +8,7 @@ import java.util.HexFormat;
  *
  * @param dueMillis when the message is to be delivered, by the source's clock; for a message that is available
  *     already, when it became available
- * @param topic the topic to which the producer sent the message
+ * @param topic the topic to which the producer sent the message; empty if that was a retry or dead-letter topic
  * @param queueId the message's queue in that topic on this broker, or -1 if RocketMQ has not kept it
  * @param group the only consumer group that is to receive the message, or an empty string for all
  * @param rank orders the items of one due time and kind, together with {@code tieBreaker}
@@ -51,6 +51,10 @@ public record PendingItem(
         Kind(char code) {
             this.code = code;
         }
+    }
+
+    PendingItem withTieBreaker(long value) {
+        return new PendingItem(kind, dueMillis, topic, queueId, group, rank, value, storedIn, storedOffset);
     }
 
     private boolean isDeadLetter() {

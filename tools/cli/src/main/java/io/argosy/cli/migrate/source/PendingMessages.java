@@ -3,6 +3,7 @@ package io.argosy.cli.migrate.source;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 
 /**
  * The messages that one RocketMQ broker holds for some topics and consumer groups outside the topics' queues.
@@ -38,14 +39,15 @@ public interface PendingMessages {
     List<String> unsupported();
 
     /**
-     * Returns the transactions of the topics that are neither committed nor rolled back. The first call reads the
-     * retained history, and later calls read only what is new.
+     * Returns the transactions of the topics that are neither committed nor rolled back. The first call reads
+     * those that RocketMQ has not checked yet, and later calls read only what is new. RocketMQ 5 records an outcome up to
+     * three seconds late.
      */
     List<OpenTransaction> openTransactions();
 
     /**
      * Returns the positions from which a scan starts, as one line. It includes the end offsets and consumer offsets of
-     * the retry and dead-letter queues.
+     * the retry and dead-letter queues. Afterwards, end offsets include every message that was stored before the call.
      */
     String checkpoint();
 
@@ -56,4 +58,10 @@ public interface PendingMessages {
      * @param recordedEnds the end offsets of all queues of the topics, read after the checkpoint
      */
     Scan scan(String checkpoint, Map<SourceQueue, Long> recordedEnds);
+
+    /**
+     * Scans like {@link #scan(String, Map)}, which fails at a record that may be pending and cannot be read. This method
+     * reports such a record to {@code onGap} instead, and omits it if that returns.
+     */
+    Scan scan(String checkpoint, Map<SourceQueue, Long> recordedEnds, BiConsumer<SourceQueue, QueueRead.Gap> onGap);
 }

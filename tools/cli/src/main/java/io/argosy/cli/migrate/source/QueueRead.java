@@ -31,5 +31,13 @@ public record QueueRead(List<StoredRemotingMessage> messages, Optional<Gap> gap,
             /** The record is corrupt, or belongs to another queue or offset. */
             DAMAGED
         }
+
+        /** @param remedy a sentence that says what the user can do */
+        public SourceException toException(String broker, SourceQueue queue, String remedy) {
+            return new SourceException(
+                    SourceException.Reason.DAMAGED,
+                    "cannot read offset " + offset + " of " + queue + " on RocketMQ broker '" + broker + "': " + detail
+                            + ". " + remedy);
+        }
     }
 }

@@ -1,0 +1,294 @@
+package io.argosy.cli.migrate.source;
+
+import io.argosy.cli.migrate.source.PendingItem.Kind;
+import io.argosy.cli.migrate.source.PendingMessages.UnexpectedArrival;
+import io.argosy.cli.migrate.source.QueueRead.Gap;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.StoredRemotingMessage;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the messages that were pending at a checkpoint.
+ *
+ * <p>RocketMQ never changes or removes a record when it delivers it, so the result depends only on the checkpoint and
+ * on the records below the recorded ends. Positions lag behind deliveries, most of all after a change of the master.
+ * {@link ExpectedDeliveries} therefore drops each waiting message that is already among those records.
+ */
+final class PendingScan implements PendingMessages.Scan {
+
+    private static final int POP_LOAD_COUNT = 256;
+
+    private final RocketMqBroker broker;
+    private final Set<String> topics;
+    private final GroupTopics groupTopics;
+    private final PendingCheckpoint checkpoint;
+    private final BiConsumer<SourceQueue, Gap> onGap;
+    private final ExpectedDeliveries deliveries;
+    private final List<PendingItem> items = new ArrayList<>();
+
+    /** Lets the items share one instance of each topic name. */
+    private final Map<String, String> names = new HashMap<>();
+
+    private PendingScan(
+            RocketMqBroker broker,
+            Set<String> topics,
+            GroupTopics groupTopics,
+            PendingCheckpoint checkpoint,
+            Map<SourceQueue, Long> recordedEnds,
+            BiConsumer<SourceQueue, Gap> onGap) {
+        this.broker = broker;
+        this.topics = topics;
+        this.groupTopics = groupTopics;
+        this.checkpoint = checkpoint;
+        this.onGap = onGap;
+        Map<SourceQueue, Long> ends = new TreeMap<>(recordedEnds);
+        checkpoint.ranges().forEach((queue, range) -> {
+            if (groupTopics.ownerOf(queue.topic()).isPresent()) {
+                ends.put(queue, range.end());
+            }
+        });
+        this.deliveries = new ExpectedDeliveries(broker, groupTopics, ends);
+    }
+
+    static PendingScan run(
+            RocketMqBroker broker,
+            Set<String> topics,
+            Set<String> groups,
+            GroupTopics groupTopics,
+            PendingCheckpoint checkpoint,
+            Map<SourceQueue, Long> recordedEnds,
+            BiConsumer<SourceQueue, Gap> onGap) {
+        PendingScan scan = new PendingScan(broker, topics, groupTopics, checkpoint, recordedEnds, onGap);
+        PopReceipts receipts = new PopReceipts(groups);
+        checkpoint.ranges().forEach((queue, range) -> {
+            Optional<GroupTopics.Owner> owner = groupTopics.ownerOf(queue.topic());
+            if (queue.equals(SystemTopics.TIMERS)) {
+                scan.addTimers(receipts);
+            } else if (queue.topic().equals(SystemTopics.DELAY_LEVELS)) {
+                broker.reader().scan(queue, range.start(), range.end(), each -> scan.addDelayed(queue, each), onGap);
+            } else if (queue.topic().startsWith(SystemTopics.REVIVE_PREFIX)) {
+                broker.reader().scan(queue, range.start(), range.end(), receipts::add, onGap);
+            } else if (owner.isPresent()) {
+                broker.reader()
+                        .scan(
+                                queue,
+                                range.start(),
+                                range.end(),
+                                each -> scan.addUnread(owner.get(), queue, each),
+                                onGap);
+            }
+        });
+        scan.addUnacknowledged(receipts);
+        scan.items.addAll(scan.deliveries.removeUndelivered());
+        scan.items.sort(PendingItem.ORDER);
+        return scan;
+    }
+
+    private void addUnread(GroupTopics.Owner owner, SourceQueue queue, StoredRemotingMessage record) {
+        items.add(new PendingItem(
+                owner.kind(),
+                record.storeMillis(),
+                owner.topic().isEmpty() ? originOf(record.properties()) : owner.topic(),
+                -1,
+                owner.group(),
+                record.queueOffset(),
+                MessageIdentity.hash(queue.topic() + '/' + queue.id()),
+                queue,
+                record.queueOffset()));
+    }
+
+    private String originOf(Map<String, String> properties) {
+        return shared(groupTopics.originOf(properties.getOrDefault(RemotingProperties.RETRY_TOPIC, "")));
+    }
+
+    private String shared(String name) {
+        return names.computeIfAbsent(name, first -> first);
+    }
+
+    private void addDelayed(SourceQueue level, StoredRemotingMessage record) {
+        Map<String, String> properties = record.properties();
+        long dueMillis = record.storeMillis() + checkpoint.levelMillis().get(level.id());
+        destinationOf(properties)
+                .ifPresent(destination -> deliveries.expect(
+                        destination,
+                        deliveries.identityIn(destination, record, properties),
+                        dueMillis,
+                        waitingItem(
+                                Kind.DELAYED,
+                                destination,
+                                properties,
+                                dueMillis,
+                                record.queueOffset(),
+                                level.id(),
+                                level,
+                                record)));
+    }
+
+    /** Returns the queue that a waiting record is for, if it belongs to the topics or consumer groups. */
+    private Optional<SourceQueue> destinationOf(Map<String, String> properties) {
+        String topic = properties.getOrDefault(MessageIdentity.REAL_TOPIC, "");
+        String id = properties.getOrDefault(MessageIdentity.REAL_QUEUE_ID, "");
+        return (topics.contains(topic) || groupTopics.ownerOf(topic).isPresent()) && id.matches("\\d{1,9}")
+                ? Optional.of(new SourceQueue(shared(topic), Integer.parseInt(id)))
+                : Optional.empty();
+    }
+
+    private PendingItem waitingItem(
+            Kind kind,
+            SourceQueue destination,
+            Map<String, String> properties,
+            long dueMillis,
+            long rank,
+            long tieBreaker,
+            SourceQueue storedIn,
+            StoredRemotingMessage record) {
+        Optional<GroupTopics.Owner> owner = groupTopics.ownerOf(destination.topic());
+        return new PendingItem(
+                owner.map(GroupTopics.Owner::kind).orElse(kind),
+                dueMillis,
+                owner.isPresent() ? originOf(properties) : destination.topic(),
+                owner.isPresent() ? -1 : destination.id(),
+                owner.map(GroupTopics.Owner::group).orElse(""),
+                rank,
+                tieBreaker,
+                storedIn,
+                record.queueOffset());
+    }
+
+    /** Reads the whole retained queue, because a timer can wait for days and RocketMQ has no request for its wheel. */
+    private void addTimers(PopReceipts receipts) {
+        TimerRecords timers = new TimerRecords(checkpoint);
+        SourceBroker.Bounds retained = broker.bounds(SystemTopics.TIMERS);
+        broker.reader()
+                .scan(
+                        SystemTopics.TIMERS,
+                        retained.start(),
+                        Math.max(
+                                retained.end(),
+                                checkpoint.range(SystemTopics.TIMERS).end()),
+                        record -> addTimer(record, timers, receipts),
+                        this::reportUnlessDeleted);
+        timers.reportTo(deliveries);
+    }
+
+    private void addTimer(StoredRemotingMessage record, TimerRecords timers, PopReceipts receipts) {
+        Map<String, String> properties = record.properties();
+        if (timers.addIfRecall(record, properties) || !timers.wasWaiting(record, properties)) {
+            return;
+        }
+        if (properties.getOrDefault(MessageIdentity.REAL_TOPIC, "").startsWith(SystemTopics.REVIVE_PREFIX)) {
+            receipts.add(record);
+        }
+        destinationOf(properties).ifPresent(destination -> {
+            long identity = deliveries.identityIn(destination, record, properties);
+            // Rolling gives a timer another offset, so its sort key uses only what all copies share.
+            PendingItem item = waitingItem(
+                    Kind.TIMER,
+                    destination,
+                    properties,
+                    timers.dueMillis(properties),
+                    record.bornMillis(),
+                    identity,
+                    SystemTopics.TIMERS,
+                    record);
+            timers.add(destination, identity, properties, item);
+        });
+    }
+
+    /** RocketMQ does not deliver a record that its retention has deleted either. */
+    private void reportUnlessDeleted(SourceQueue queue, Gap gap) {
+        if (gap.kind() != Gap.Kind.DELETED) {
+            onGap.accept(queue, gap);
+        }
+    }
+
+    private void addUnacknowledged(PopReceipts receipts) {
+        receipts.unacknowledged().forEach((queue, all) -> {
+            boolean isRetry = !topics.contains(queue.topic());
+            String topic = shared(groupTopics.originOf(queue.topic()));
+            if (!topics.contains(topic)) {
+                return;
+            }
+            for (int first = 0; first < all.size(); first += POP_LOAD_COUNT) {
+                List<PopReceipts.Receipt> batch = all.subList(first, Math.min(all.size(), first + POP_LOAD_COUNT));
+                Map<Long, StoredRemotingMessage> records = broker.reader()
+                        .readAt(
+                                queue,
+                                batch.stream().mapToLong(PopReceipts.Receipt::offset),
+                                this::reportUnlessDeleted);
+                for (PopReceipts.Receipt receipt : batch) {
+                    StoredRemotingMessage record = records.get(receipt.offset());
+                    // A retry at or above the consumer offset is an item already.
+                    if (record != null
+                            && (!isRetry
+                                    || receipt.offset()
+                                            < checkpoint.range(queue).start())) {
+                        addUnacknowledged(topic, queue, isRetry, receipt, record);
+                    }
+                }
+            }
+        });
+    }
+
+    private void addUnacknowledged(
+            String topic,
+            SourceQueue queue,
+            boolean isRetry,
+            PopReceipts.Receipt receipt,
+            StoredRemotingMessage record) {
+        SourceQueue retries = new SourceQueue(
+                SystemTopics.popRetryTopics(receipt.group(), topic).get(1), 0);
+        deliveries.expect(
+                retries,
+                deliveries.identityIn(retries, record, record.properties()),
+                receipt.dueMillis(),
+                new PendingItem(
+                        isRetry ? Kind.POP_RETRY : Kind.POP_UNACKNOWLEDGED,
+                        receipt.dueMillis(),
+                        topic,
+                        isRetry ? -1 : queue.id(),
+                        shared(receipt.group()),
+                        receipt.offset(),
+                        MessageIdentity.hash(queue.topic() + '/' + queue.id() + '@' + receipt.group()),
+                        queue,
+                        receipt.offset()));
+    }
+
+    @Override
+    public List<PendingItem> items() {
+        return Collections.unmodifiableList(items);
+    }
+
+    @Override
+    public List<StoredRemotingMessage> load(List<PendingItem> wanted) {
+        Map<SourceQueue, Map<Long, StoredRemotingMessage>> records = new HashMap<>();
+        wanted.stream()
+                .collect(Collectors.groupingBy(PendingItem::storedIn))
+                .forEach((queue, stored) -> records.put(
+                        queue,
+                        broker.reader()
+                                .readAt(queue, stored.stream().mapToLong(PendingItem::storedOffset), (at, gap) -> {
+                                    throw gap.toException(broker.name(), at, "Run the command again");
+                                })));
+        return wanted.stream()
+                .flatMap(item ->
+                        Optional.ofNullable(
+                                records.getOrDefault(item.storedIn(), Map.of()).get(item.storedOffset()))
+                                .stream())
+                .toList();
+    }
+
+    @Override
+    public List<UnexpectedArrival> unexpectedArrivals() {
+        return deliveries.unexpectedArrivals();
+    }
+}
