@@ -326,6 +326,24 @@ final class OrderedTopicsTest extends GrowingCluster {
         awaitList("reduced", BOTH.subList(0, 2));
     }
 
+    @Test
+    @Order(10)
+    void partitionMapDropsNoListedHost() throws Exception {
+        start(3);
+        awaitAllLeaders();
+        createTopic("thirds --ordered --queues 6 --groups 3");
+        awaitStoredHosts("thirds", 2);
+        runOk("g1", "topic delete thirds --yes");
+        runOk("g1", "topic undelete thirds --broker-group g1,g3");
+
+        for (String mode : List.of("--dry-run", "--yes")) {
+            assertFails(CliExitCodes.REJECTED, "topic alter thirds --pin " + mode, repairOf("thirds"));
+        }
+
+        runOk("g1", "topic undelete thirds --broker-group g2");
+        awaitCommand().untilAsserted(() -> runOk("g1", "topic alter thirds --pin --yes"));
+    }
+
     private static String repairOf(String topic) {
         return "topic spread --broker-group g2 --queues 2 " + topic;
     }
