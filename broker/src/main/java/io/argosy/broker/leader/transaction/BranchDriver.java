@@ -108,7 +108,6 @@ public final class BranchDriver {
         private final Set<String> calling = ConcurrentHashMap.newKeySet();
         private final Queue<CompletableFuture<Status>> waiters = new ConcurrentLinkedQueue<>();
         private final AtomicBoolean finishing = new AtomicBoolean();
-        private volatile boolean split;
 
         /** Whether the branch may still be open in a participant that was replaced or forgotten, but is running. */
         private volatile boolean mayHaveMissedBranch;
@@ -170,7 +169,6 @@ public final class BranchDriver {
                 mayHaveMissedBranch = true;
             }
             if (status == Status.FENCED && ending.commits()) {
-                split = true;
                 log.warn(
                         "a committed Kafka transaction may be split, because a participant was restored or forgotten, or has aborted its branch transactionalId={} brokerGroup={}",
                         id(),
@@ -179,6 +177,10 @@ public final class BranchDriver {
             if (status != Status.PENDING) {
                 unconfirmed.remove(name);
             }
+        }
+
+        private boolean isSplit() {
+            return mayHaveMissedBranch && ending.commits();
         }
 
         /** Before KIP-890, an abort keeps the epoch, so a missed branch would accept the records of the next transaction without a join. */
@@ -197,10 +199,10 @@ public final class BranchDriver {
             }
             if (finishing.compareAndSet(false, true)) {
                 var unused = router.propose(BranchCommand.finish(
-                                clock.millis(), ending, split || needsNewEpoch(), randomLongs.getAsLong() >>> 1))
+                                clock.millis(), ending, isSplit() || needsNewEpoch(), randomLongs.getAsLong() >>> 1))
                         .thenAccept(outcome -> finishing.set(outcome.status() == Status.DONE));
             }
-            waiters.forEach(waiter -> waiter.complete(split ? Status.FENCED : Status.DONE));
+            waiters.forEach(waiter -> waiter.complete(isSplit() ? Status.FENCED : Status.DONE));
         }
     }
 }

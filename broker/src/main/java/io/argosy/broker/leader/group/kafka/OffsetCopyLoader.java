@@ -120,14 +120,20 @@ final class OffsetCopyLoader {
         latestRun = work.handleAsync(
                 (done, failure) -> {
                     refreshNanos = context.nanoTime() + REFRESH_NANOS;
-                    if (failure instanceof CompletionException && failure.getCause() instanceof BrokerError) {
-                        log.debug("cannot update the offset copy; retrying uuid={}", host, failure);
-                    } else if (failure != null) {
-                        log.warn("cannot update the offset copy; retrying uuid={} reason={}", host, failure.toString());
+                    if (failure != null) {
+                        logFailure(failure);
                     }
                     return null;
                 },
                 context.loop());
+    }
+
+    /** The usual cause is the host's outage, so only the debug level has the stack trace. */
+    private void logFailure(Throwable failure) {
+        if (!(failure instanceof CompletionException && failure.getCause() instanceof BrokerError)) {
+            log.warn("cannot update the offset copy; retrying uuid={} reason={}", host, failure.toString());
+        }
+        log.debug("cannot update the offset copy uuid={}", host, failure);
     }
 
     private CompletableFuture<Void> loadAll(Peer peer) {
