@@ -115,6 +115,7 @@ public final class BrokerFixtures {
                 RetentionSizeLimit.NONE,
                 CompactionPolicy.NONE,
                 StoredQueueList.NONE,
-                Optional.empty());
+                Optional.empty(),
+                /* importEndIndex= */ 0);
     }
 }

@@ -37,7 +37,7 @@ import java.util.UUID;
 /**
  * The data that level 23 has added, for {@link GoldenWriter}: an issuer with all options, a user that Kafka's requests have
  * created, the deletion of an acknowledged message behind an unread one, an offset reset before such a gap, a deletion that
- * lists its gaps, and a recall.
+ * lists its gaps, a recall, and two imports from RocketMQ.
  */
 final class GoldenLevel23Features {
 
@@ -133,6 +133,8 @@ final class GoldenLevel23Features {
                 DeleteBefore.Cause.SPACE,
                 List.of(new DeleteBefore.Gap(cutId, 0, 1, 2)),
                 List.of(cutId)));
+        GoldenImports.write(
+                writer, cluster.broker(cluster.awaitLeader()).leader().state());
         GoldenBranches.writeDiscarded(
                 writer, cluster.broker(cluster.awaitLeader()).leader().state());
     }
@@ -203,6 +205,7 @@ final class GoldenLevel23Features {
         assertThat(List.of(0L, 1L, 2L)).map(progress::isAcked).containsExactly(false, true, false);
         assertThat(state.consumerGroups().messagesDeletedWithoutConsumerGroup(idOf(state, CUT_TOPIC)))
                 .isOne();
+        GoldenImports.assertStoredIn(state);
         GoldenBranches.assertDiscardedIn(state);
     }
 }

@@ -321,7 +321,7 @@ class RpcAuthorizationMatrixTest {
                 .addWithEmptyRequest(
                         "DescribeSettings", "ReplaceSettings", "ListMissingRights", "ChangeStage", "ChangeBackup")
                 .addWithEmptyRequest("DescribeLeft", "ForgetBrokerGroup", "Diagnostics", "SealSecret", "ListChanges")
-                .addWithEmptyRequest("CheckToken");
+                .addWithEmptyRequest("CheckToken", "ChangeImport", "DescribeImports", "ImportMessages", "ReadImported");
         new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
                 .addWithEmptyRequest("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
                 .addWithEmptyRequest(

@@ -44,6 +44,7 @@ import io.argosy.broker.leader.metadata.LocalMetadataLeader;
 import io.argosy.broker.leader.metadata.PartQuotas;
 import io.argosy.broker.leader.publish.AtomicSendPublisher;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
+import io.argosy.broker.leader.publish.MessageImporter;
 import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.ProducerTopicCreator;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
@@ -167,6 +168,7 @@ public final class LeaderWiring {
     private final SpaceMonitor spaceMonitor;
     private final LogRetention retention;
     private final TopicSpaceGate gate;
+    private final MessageImporter importer;
     private final OrphanedMessageCanceler orphanedMessageCanceler;
     private final Archiver archiver;
     private final FeatureLevelComponents featureLevelComponents;
@@ -358,6 +360,7 @@ public final class LeaderWiring {
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
                 dependencies.group, state.features(), state.pending(), pendingBudget::rejectionReason);
+        importer = new MessageImporter(proposer, state.queues(), gate, delays, clock);
         ConsumerGroupAccess groups = new ConsumerGroupAccess(
                 state.consumerGroups()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
@@ -681,6 +684,15 @@ public final class LeaderWiring {
 
     public SpaceMonitor spaceMonitor() {
         return spaceMonitor;
+    }
+
+    public MessageImporter importer() {
+        return importer;
+    }
+
+    /** Returns a reader with empty caches of its own. */
+    public QueueReader newQueueReader() {
+        return new QueueReader(dependencies.log, state().topics(), state().queues());
     }
 
     /** Returns the gate that every send passes. */

@@ -12,6 +12,7 @@ import io.argosy.broker.state.group.ConsumerMetadataTable;
 import io.argosy.broker.state.group.DeletionCounts;
 import io.argosy.broker.state.history.HistoryTable;
 import io.argosy.broker.state.history.LocalHistory;
+import io.argosy.broker.state.migration.ImportTable;
 import io.argosy.broker.state.offsetcopy.OffsetCopyTable;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.CompactBatchApplier;
@@ -47,6 +48,7 @@ public record ReplicatedState(
         DirectoryTable directory,
         PeerTopicTable peerTopics,
         OffsetCopyTable offsetCopies,
+        ImportTable imports,
         AuditLog auditLog,
         ConsumerMetadataTable consumers,
         BackupTable backup,
@@ -99,6 +101,8 @@ public record ReplicatedState(
         topics.parts().connect(features::isOn, progress::onCopyAdopted);
         var enqueueApplier =
                 new ConditionalEnqueueApplier(topics, queues, progress, pendingTable, publishApplier, features);
+        ImportTable imports = new ImportTable(store, topics, queues, pendingTable);
+        publishApplier.setImportCursors(imports::store);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         DirectoryTable directory = new DirectoryTable(store);
         PeerTopicTable peerTopics = new PeerTopicTable(store);
@@ -142,6 +146,7 @@ public record ReplicatedState(
                         directory,
                         peerTopics,
                         offsetCopies,
+                        imports,
                         changes,
                         consumers,
                         backup,
@@ -161,6 +166,7 @@ public record ReplicatedState(
                 directory,
                 peerTopics,
                 offsetCopies,
+                imports,
                 changes,
                 consumers,
                 backup,

@@ -232,7 +232,7 @@ final class RecordFetch {
         for (QueueState queue : queues) {
             try {
                 TopicView topic = topics.topicOf(queue.request.queue());
-                queue.paused = sink.isPaused() || !topic.permission().mayRead();
+                queue.paused = sink.isPaused() || !topic.clientPermission().mayRead();
                 queue.error = check(queue, topic.topicId());
             } catch (BrokerError error) {
                 queue.error = Optional.of(error);

@@ -189,10 +189,14 @@ public record TopicAccessChecker(
 
     private static void requireTopicAllows(TopicView topic, Use use) {
         boolean open = switch (use) {
-            case READ -> topic.permission().mayRead();
-            case WRITE -> topic.permission().mayWrite();
+            case READ -> topic.clientPermission().mayRead();
+            case WRITE -> topic.clientPermission().mayWrite();
             case ACKNOWLEDGE, LOOK_UP -> true;
         };
+        if (!open && topic.isImporting()) {
+            throw BrokerError.temporarilyForbidden("topic " + topic.name()
+                    + " is being copied from RocketMQ; 'argosy migrate rocketmq cut-over' opens it");
+        }
         if (!open) {
             throw BrokerError.temporarilyForbidden("topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
                     + " no messages: its permission is "

@@ -76,7 +76,8 @@ public record RemotingDeadLetterWriter(
         });
     }
 
-    private static EditableMessage buildDeadLetter(CopyRequest request, String group, String name) throws IOException {
+    /** Adds the properties that describe a dead letter, and addresses it to the dead-letter queue of the given name. */
+    public static EditableMessage buildDeadLetter(CopyRequest request, String group, String name) throws IOException {
         EditableMessage deadLetter = EditableMessage.parse(request.message());
         String source = request.source().topic();
         boolean wasRetried = source.equals(ResourceNames.RETRY_PREFIX + group);

@@ -133,6 +133,7 @@ public record TopicBacklog(
     public double unreadAgeRatio(long nowMillis) {
         boolean expires = !topic.isDeleted()
                 && !topic.retainsForever()
+                && !topic.isImporting()
                 && topic.compaction().cleanup().deletes();
         boolean awaitsReader = slowestGroup.isPresent()
                 || topic.redriveConsumerGroup().isPresent()

@@ -88,6 +88,10 @@ public record WriteBlockedTopic(
                     + (topic.compaction().minLag().isZero() ? "" : "lower its --min-compaction-lag, or ")
                     + "ask an operator to raise " + more + ". It still accepts sends of only tombstones";
         }
+        if (topic.isImporting() && cause != Cause.RESERVE) {
+            return rejects + "it keeps all messages until its import ends, and they fill its share of "
+                    + ByteSizes.format(limitBytes) + "; ask an operator to raise " + more;
+        }
         if (topic.retainsForever() && cause != Cause.RESERVE) {
             return rejects + "it keeps its messages forever, and they fill its share of " + ByteSizes.format(limitBytes)
                     + "; ask an operator to raise " + more;

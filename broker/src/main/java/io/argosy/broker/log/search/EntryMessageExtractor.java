@@ -63,7 +63,9 @@ record EntryMessageExtractor(TopicCatalog topics, QueueIndex queues) {
                             entry.index(),
                             entry.term(),
                             ordinal,
-                            batch.timestampMillis(),
+                            cause.orElse(null) instanceof ConditionalEnqueue.Imported imported
+                                    ? imported.storeMillis().get(ordinal)
+                                    : batch.timestampMillis(),
                             target.topicId(),
                             target.queueId(),
                             conditions.isEmpty() ? Optional.empty() : Optional.of(conditions.get(ordinal)),

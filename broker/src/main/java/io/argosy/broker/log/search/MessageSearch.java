@@ -222,7 +222,7 @@ public final class MessageSearch {
         SearchPosition low = since == first ? LOG_START : SearchPosition.before(since);
         SearchPosition high = query.toMillis() == Long.MAX_VALUE
                 ? end
-                : earlierOf(end, SearchPosition.before(indexAtTime(query.toMillis())));
+                : earlierOf(end, SearchPosition.before(Math.max(indexAtTime(query.toMillis()), importEndIndex(query))));
         SearchPosition from = query.newestFirst() ? earlierOf(next.orElse(high), high) : laterOf(next.orElse(low), low);
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
@@ -230,6 +230,16 @@ public final class MessageSearch {
                 SearchMatcher.forKey(query.topicIds(), query.key().orElseThrow());
         return buildPage(
                 page, search, isOver ? Optional.empty() : visitMatches(search, matcher, from, to, collector(page)));
+    }
+
+    /** An imported message is older than its entry, so a search by time must include all entries of the import. */
+    private long importEndIndex(MessageSearchQuery query) {
+        long last = query.topicIds().stream()
+                .flatMap(topicId -> sources.topics.topic(topicId).stream())
+                .mapToLong(TopicView::importEndIndex)
+                .max()
+                .orElse(0);
+        return Math.min(last, appliedIndex() + 1);
     }
 
     private Predicate<MessageLogOccurrence> collector(SearchPageBuilder page) {

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import com.google.protobuf.MessageLite;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.cluster.MetadataLeader;
 import io.argosy.broker.leader.cluster.ReplicaPlacements;
@@ -7,11 +8,13 @@ import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.StoppedReplica;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
+import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.BlockingRpcExecutor;
@@ -72,7 +75,7 @@ public final class AdminListener implements AutoCloseable {
         dependencies
                 .stopReasonExchange()
                 .setBroadcaster(report -> broadcastStopReason(dependencies.node(), leaderAdmin, report));
-        ServerBuilder<?> builder = authenticator.serverBuilder(listen, REQUEST_BYTES_MAX);
+        ServerBuilder<?> builder = authenticator.serverBuilder(listen, ClientListenerFactory.REQUEST_BYTES_MAX);
         authenticator.setPeerRejectionListener(
                 dependencies.authorizer().missingPermissionTracker().auditor()::recordClusterSecretAuthFailure);
         adminExecutor = new BlockingRpcExecutor("admin", THREADS, QUEUED_BROKER_CALLS_MAX);
@@ -111,6 +114,15 @@ public final class AdminListener implements AutoCloseable {
                 new AdminPermissionInterceptor(rpcTable),
                 new AdminAuthInterceptors.UserAuthInterceptor(authorizer));
         server = builder.build().start();
+    }
+
+    /** Returns why a request is too large. One with messages has the limit of a send. */
+    static Optional<String> sizeProblem(MessageLite request) {
+        int bytesMax =
+                request instanceof ImportMessagesRequest ? ClientListenerFactory.REQUEST_BYTES_MAX : REQUEST_BYTES_MAX;
+        return request.getSerializedSize() > bytesMax
+                ? Optional.of("the request is larger than the limit of " + bytesMax + " bytes")
+                : Optional.empty();
     }
 
     /** Returns the admin service for the client port, where requests must be signed by an authorized user. */

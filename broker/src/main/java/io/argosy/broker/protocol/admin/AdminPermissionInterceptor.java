@@ -18,9 +18,6 @@ import java.util.function.Function;
  */
 record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInterceptor {
 
-    /** The limit for admin requests on the client port, equal to that on the admin port. */
-    private static final int REQUEST_BYTES_MAX = AdminListener.REQUEST_BYTES_MAX;
-
     private enum CallerKind {
         USER,
         SUPERUSER,
@@ -74,9 +71,10 @@ record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInter
 
             @Override
             public void onMessage(Q request) {
-                if (((MessageLite) request).getSerializedSize() > REQUEST_BYTES_MAX) {
+                Optional<String> tooLarge = AdminListener.sizeProblem((MessageLite) request);
+                if (tooLarge.isPresent()) {
                     rejected = true;
-                    deny(call, "", "the request is larger than the limit of " + REQUEST_BYTES_MAX + " bytes");
+                    deny(call, "", tooLarge.get());
                     return;
                 }
                 Optional<AccessPermission> lacks = missingPermission(operator, needs, request);

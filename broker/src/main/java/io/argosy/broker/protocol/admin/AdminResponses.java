@@ -129,6 +129,7 @@ public final class AdminResponses {
                 .setQueueCount(topic.queueCount())
                 .setChangedMillis(topic.changedMillis())
                 .setPinned(topic.pinned())
+                .setImporting(topic.isImporting())
                 .putAllKafkaSettings(topic.publishSettings().kafka().values())
                 .setBrokerNames(topic.queueList().brokerNames())
                 .setCompactsFromMillis(zeroIfPast(topic.compaction().compactsFromMillis(), nowMillis))

@@ -30,6 +30,7 @@ import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -132,6 +133,7 @@ final class AdminRpcTable {
                 AuditRule.ofTopic(AuditEventFormatter.TRUNCATE_ACTION),
                 leaderOnlyHandler(Feature.HISTORY_FILES, truncations::truncate));
 
+        addImportRpcs(clock);
         var notices = new OffsetChangeNotices(dependencies);
         UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
         // The leader serves this list, because a follower may not have applied the latest deletion yet.
@@ -408,6 +410,29 @@ final class AdminRpcTable {
         });
     }
 
+    /** The audit log records when an import begins and ends, but not its many steps in between. */
+    private void addImportRpcs(InstantSource clock) {
+        var imports = new ImportHandler(dependencies, clock);
+        var messages = new ImportedMessageHandler(dependencies);
+        addRpc(
+                AdminGrpc.getChangeImportMethod(),
+                RequiredAccess.superuser(),
+                AuditRule.ofTopic("import topic", request -> !request.hasBeginWithQueues() && !request.hasOpen()),
+                leaderOnlyHandler(Feature.IMPORT, imports::change));
+        addUnauditedRpc(
+                AdminGrpc.getDescribeImportsMethod(),
+                RequiredAccess.superuser(),
+                leaderOnlyHandler(Feature.IMPORT, imports::describe));
+        addUnauditedRpc(
+                AdminGrpc.getImportMessagesMethod(),
+                RequiredAccess.superuser(),
+                leaderOnlyHandler(Feature.IMPORT, messages::store));
+        addUnauditedRpc(
+                AdminGrpc.getReadImportedMethod(),
+                RequiredAccess.superuser(),
+                leaderOnlyHandler(Feature.IMPORT, messages::read));
+    }
+
     private <Q, A> void addRpc(
             MethodDescriptor<Q, A> method,
             RequiredAccess<Q> access,
@@ -415,6 +440,13 @@ final class AdminRpcTable {
             BiConsumer<Q, AdminCall<A>> responses) {
         policiesByMethod.put(method.getFullMethodName(), new RpcPolicy<>(access, audit));
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, caller) -> {
+            Optional<String> tooLarge = AdminListener.sizeProblem((Message) request);
+            if (tooLarge.isPresent()) {
+                caller.onError(Status.RESOURCE_EXHAUSTED
+                        .withDescription(tooLarge.get())
+                        .asRuntimeException());
+                return;
+            }
             AdminCall<A> call = new AdminCall<>(dependencies, peerClient, executor, method, request, caller);
             var field = ((Message) request).getDescriptorForType().findFieldByName("target_broker_group");
             String target = field == null ? "" : (String) ((Message) request).getField(field);

@@ -69,8 +69,8 @@ final class TopicChangeHistory {
                 .setOrdered(topic.isOrdered())
                 .setQueueList(QueueListRecorder.toProto(topic.queueList()))
                 .setCompacted(topic.isCompacted())
-                .setReadOnly(!topic.permission().mayWrite())
-                .setWriteOnly(!topic.permission().mayRead())
+                .setReadOnly(!topic.clientPermission().mayWrite())
+                .setWriteOnly(!topic.clientPermission().mayRead())
                 .build();
     }
 }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.protocol.remoting.RemotingMessageCodec.SentMessage;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.server.remoting.BodyDecompressor;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;

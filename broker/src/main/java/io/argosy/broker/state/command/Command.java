@@ -133,7 +133,9 @@ public interface Command {
         /** Changes the coordinator's copy of the Kafka consumer offsets in another broker group. */
         OFFSET_COPY(48),
         /** Records which immovable topics another broker group hosts. */
-        PEER_TOPICS(49);
+        PEER_TOPICS(49),
+        /** A step of a topic's import from RocketMQ, other than its messages. */
+        IMPORT(50);
 
         private static final Kind[] VALUES = values();
 

@@ -23,6 +23,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     private static final byte CAUSE_ATOMIC_SEND = 5;
     private static final byte CAUSE_REDRIVE_TO_GROUP = 6;
     private static final byte CAUSE_EXPIRED = 7;
+    private static final byte CAUSE_IMPORTED = 8;
 
     /** The {@link Cause} follows the header, a part count (2 bytes) and the kind of cause (1 byte). */
     private static final int CAUSE_FIELD_POSITION = HEADER_BYTES + 3;
@@ -39,6 +40,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         }
 
         private byte typeCode() {
+            if (this instanceof Imported) {
+                return CAUSE_IMPORTED;
+            }
             if (this instanceof Expired) {
                 return CAUSE_EXPIRED;
             }
@@ -51,6 +55,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         }
 
         private byte[] encode() {
+            if (this instanceof Imported imported) {
+                return imported.encodeCause();
+            }
             if (this instanceof Expired expired) {
                 return expired.encodeCause();
             }
@@ -70,6 +77,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
                 case CAUSE_ATOMIC_SEND -> AtomicSend.of(subject);
                 case CAUSE_REDRIVE_TO_GROUP -> RedriveToGroup.of(subject);
                 case CAUSE_EXPIRED -> Expired.of(subject);
+                case CAUSE_IMPORTED -> Imported.of(subject);
                 default -> throw new IllegalArgumentException("RELEASE command with unknown parts");
             };
         }
@@ -181,6 +189,33 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
+     * The cause for enqueuing copies of RocketMQ's messages. The topic must be importing, and the queue must end at the first offset.
+     *
+     * @param storeMillis the store time of each message. The times never fall, and are not later than the command's
+     */
+    public record Imported(long firstOffset, List<Long> storeMillis) implements Cause {
+
+        public Imported {
+            storeMillis = List.copyOf(storeMillis);
+        }
+
+        private byte[] encodeCause() {
+            ByteBuffer subject = ByteBuffer.allocate(8 + 8 * storeMillis.size()).putLong(firstOffset);
+            storeMillis.forEach(subject::putLong);
+            return subject.array();
+        }
+
+        private static Imported of(ByteBuffer subject) {
+            long firstOffset = subject.getLong();
+            List<Long> storeMillis = new ArrayList<>();
+            while (subject.hasRemaining()) {
+                storeMillis.add(subject.getLong());
+            }
+            return new Imported(firstOffset, storeMillis);
+        }
+    }
+
+    /**
      * One target queue of an atomic send. The entry's messages are assigned to the targets in order, and this target
      * gets the next {@code messageCount} of them.
      */
@@ -234,6 +269,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         if (cause instanceof Expired expired && expired.originals.size() != messages.count()) {
             throw new IllegalArgumentException(
                     messages.count() + " copies of " + expired.originals.size() + " messages");
+        }
+        if (cause instanceof Imported imported && imported.storeMillis.size() != messages.count()) {
+            throw new IllegalArgumentException(
+                    messages.count() + " messages with " + imported.storeMillis.size() + " store times");
         }
         if (cause instanceof AtomicSend atomic
                 && atomic.targets.stream().mapToInt(QueueTarget::messageCount).sum() != messages.count()) {
@@ -293,6 +332,12 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             return Optional.empty();
         }
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());
+    }
+
+    /** Returns whether a RELEASE command stands for messages that an import has skipped. All its messages are then empty. */
+    public static boolean isSkippedImport(ByteBuffer payload) {
+        return payload.get(payload.position() + CAUSE_FIELD_POSITION - 1) == CAUSE_IMPORTED
+                && PublishBatch.of(messages(payload)).messageLength(0) == 0;
     }
 
     /** Returns the batch nested in a RELEASE or RELEASE_COMPACT command, or else the payload itself. */

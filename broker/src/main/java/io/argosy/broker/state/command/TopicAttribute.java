@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 
 /**
  * One part of {@link TopicSettings}, with its stored format. Each {@link TopicSetting#TAGGED} setting is an attribute
- * too, which has the tags 11, 12, 16, 17 and those above 20. An unknown tag stops the replica, so no tag is written
- * before all replicas support it: 3 to 6 need feature level 4, 7 to 9 need level 9, 13 needs level 19, and 18 and 20 need
- * level 22.
+ * too, which has the tags 11, 12, 16, 17 and those from 21 to 126. An unknown tag stops the replica, so no tag is written
+ * before all replicas support it: 3 to 6 need feature level 4, 7 to 9 need level 9, 13 needs level 19, 18 and 20 need
+ * level 22, and 127 needs level 23.
  *
  * @param level the feature level that the table of settings gives the attribute; otherwise 0
  */
@@ -79,6 +79,9 @@ record TopicAttribute<T>(
             define(19, "kafka", TopicSetting.TIMESTAMP_TYPE.level(), KafkaSettings::encode, KafkaSettings::decode);
     static final TopicAttribute<PartitionMap> PARTITION_MAP =
             define(20, "partitionMap", 0, PartitionMap::encode, in -> PartitionMap.decode(ByteString.copyFrom(in)));
+
+    static final TopicAttribute<Long> IMPORT_END =
+            define(127, "importEndIndex", 0, TopicAttribute::longs, ByteBuffer::getLong);
 
     static final Map<TopicSetting, TopicAttribute<Long>> TAGGED = TopicSetting.TAGGED.stream()
             .collect(Collectors.toUnmodifiableMap(setting -> setting, TopicAttribute::defineTagged));

@@ -40,7 +40,8 @@ public final class TopicSettings {
             TopicAttribute.GRACE_PERIOD,
             TopicAttribute.PINNED,
             TopicAttribute.QUEUE_LIST,
-            TopicAttribute.PARTITION_MAP);
+            TopicAttribute.PARTITION_MAP,
+            TopicAttribute.IMPORT_END);
 
     /**
      * Orders settings by modification time. On a tie, the longer retention wins. The reserve, the message policy, the
@@ -159,6 +160,11 @@ public final class TopicSettings {
         return find(TopicAttribute.RESTORE_DEADLINE).orElse(0L);
     }
 
+    /** Returns where the import ends in the log, in the row of an imported topic; otherwise 0. */
+    public long importEndIndex() {
+        return find(TopicAttribute.IMPORT_END).orElse(0L);
+    }
+
     public RetentionGracePeriod retentionGracePeriod() {
         return find(TopicAttribute.GRACE_PERIOD).orElse(RetentionGracePeriod.NONE);
     }
@@ -211,6 +217,10 @@ public final class TopicSettings {
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
         return withUnless(TopicAttribute.CHANGE_TIME, millis, millis == 0);
+    }
+
+    public TopicSettings withImportEndIndex(long index) {
+        return withUnless(TopicAttribute.IMPORT_END, index, index == 0);
     }
 
     public TopicSettings withRestoreDeadline(long millis) {

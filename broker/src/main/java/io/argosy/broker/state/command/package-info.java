@@ -303,7 +303,13 @@
  *                                     comma-separated admin addresses (text)
  * </pre>
  *
- * PEER_TOPICS ({@link io.argosy.broker.state.command.RecordPeerTopics}), from feature level 23 on, has the name of a broker group (text),
+ * IMPORT ({@link io.argosy.broker.state.command.ChangeImport}), from feature level 23 on, has a topic ID (4) and a step (1).
+ * Step 1 begins the import, and has the queue count (4). Step 2 has a queue ID (4), its expected end offset (8) and its new start
+ * offset (8). Step 3 has a record: key (text), version (8) and value (4 + n). Step 4 opens the topic. The messages are in RELEASE
+ * commands of kind 8, whose subject is the first offset (8) and each store time (8), and in HOLD commands of version 3, which
+ * have a record in place of the user.
+ *
+ * <p>PEER_TOPICS ({@link io.argosy.broker.state.command.RecordPeerTopics}), from feature level 23 on, has the name of a broker group (text),
  * whether it hosts the topics (1), and their names (text each).
  *
  * <p>DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE and STORAGE_LIMIT are laid out in {@code io.argosy.broker.state.history}.

@@ -275,7 +275,9 @@ public enum Feature {
     /** An older replica would drop the end of the grace period from the command. */
     SPREAD_CLEANUP_GRACE(23, "a pending cleanup policy also waits on the new hosts of a spread"),
     /** The stored hosts of an ordered topic have UUIDs, and outlast its deletion. An older replica would drop them. */
-    ORDERED_HOST_UUIDS(23, "an ordered topic keeps the queues of a replaced broker group");
+    ORDERED_HOST_UUIDS(23, "an ordered topic keeps the queues of a replaced broker group"),
+    /** The IMPORT command, and the imported forms of RELEASE and HOLD. */
+    IMPORT(23, "migration from RocketMQ with messages and offsets");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -158,7 +158,7 @@ public final class CompactBatchApplier implements CommandApplier {
 
     private PublishOutcome store(
             long logIndex, int entryBytes, CompactBatch batch, Optional<StorePendingBatch> hold, long entryTimeMillis) {
-        Optional<TopicView> topic = topics.topic(batch.topicId());
+        Optional<TopicView> topic = topics.topicForSends(batch.topicId());
         int queueId = batch.queueId();
         if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasMessageGroups())) {
             return new PublishOutcome.NoSuchQueue();
@@ -182,7 +182,7 @@ public final class CompactBatchApplier implements CommandApplier {
     private MultiQueuePublishOutcome storeAll(
             long logIndex, int entryBytes, List<CompactBatch> batches, long entryTimeMillis) {
         int topicId = batches.get(0).topicId();
-        Optional<TopicView> topic = topics.topic(topicId);
+        Optional<TopicView> topic = topics.topicForSends(topicId);
         List<PublishOutcome> outcomes = new ArrayList<>(batches.size());
         int overheadBytes = EntryShares.overheadPerBatch(entryBytes, batches);
         int firstOrdinal = 0;

@@ -94,7 +94,10 @@ public final class MessageEntry {
                 function.apply(
                         Format.INDIVIDUAL,
                         bytes -> StorePendingMessages.decode(bytes).messages().encode());
-            case RELEASE -> function.apply(Format.INDIVIDUAL, ConditionalEnqueue::publishPayload);
+            case RELEASE ->
+                function.apply(
+                        ConditionalEnqueue.isSkippedImport(command.bytes()) ? Format.LOST : Format.INDIVIDUAL,
+                        ConditionalEnqueue::publishPayload);
             case PUBLISH_COMPACT -> function.apply(Format.COMPACT, bytes -> bytes);
             case HOLD_COMPACT ->
                 function.apply(
@@ -135,7 +138,7 @@ public final class MessageEntry {
                     PRODUCER_TRANSACTION,
                     BRANCH,
                     STORE_MEMBERS -> List.of();
-            case OFFSET_COPY, PEER_TOPICS -> List.of();
+            case OFFSET_COPY, PEER_TOPICS, IMPORT -> List.of();
             case CONFIGURE_BACKUP, BACKUP_PROGRESS, BACKUP_TIMELINE, RESTORED -> List.of();
         };
     }
@@ -180,7 +183,7 @@ public final class MessageEntry {
         return command.sizeBytes();
     }
 
-    /** Returns whether the messages were lost in a damaged backup. Readers skip them. */
+    /** Returns whether the messages were lost in a damaged backup, or skipped by an import. Readers skip them. */
     public boolean isLost() {
         return format == Format.LOST;
     }

@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
+import io.argosy.broker.state.command.ImportRecord;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
 /**
@@ -62,6 +64,7 @@ public final class PublishApplier implements CommandApplier {
     private final FeatureLevel features;
     private DeduplicationWindow dedupWindow;
     private ChosenIdTable chosenIds;
+    private BiPredicate<Integer, ImportRecord> importCursors = (topicId, cursor) -> false;
 
     // A buffer for the hashes of new message ids in the log entries that are being applied. It is written to the store
     // as one row, so that deduplication survives a restart. The class comment specifies the layout.
@@ -163,6 +166,11 @@ public final class PublishApplier implements CommandApplier {
         }
     }
 
+    /** Sets the function that stores the cursor of imported messages, or returns false. Call it before the first entry is applied. */
+    public void setImportCursors(BiPredicate<Integer, ImportRecord> store) {
+        importCursors = store;
+    }
+
     /** Returns the counters of stored messages, which any thread may read. */
     public StoredMessageCounters storedMessageCounters() {
         return storedMessageCounters;
@@ -184,7 +192,7 @@ public final class PublishApplier implements CommandApplier {
                 ? Optional.of(StorePendingMessages.decode(payload))
                 : Optional.empty();
         PublishBatch batch = hold.isPresent() ? hold.get().messages() : PublishBatch.of(payload);
-        Optional<TopicView> topic = topics.topic(batch.topicId());
+        Optional<TopicView> topic = topics.topicForSends(batch.topicId());
         if (topic.isEmpty() || !topic.get().hasQueue(batch.queueId())) {
             return new PublishOutcome.NoSuchQueue();
         }
@@ -194,6 +202,10 @@ public final class PublishApplier implements CommandApplier {
         int entryBytes = EntryShares.entryBytes(entry, features);
         if (hold.isPresent()) {
             queues.countUnindexedEntry(batch.topicId(), entry.index(), entryBytes);
+            Optional<ImportRecord> cursor = hold.get().importCursor();
+            if (cursor.isPresent() && !importCursors.test(batch.topicId(), cursor.get())) {
+                return new PublishOutcome.NoSuchQueue();
+            }
             return storePending(hold.get(), entry.index(), entryTimeMillis);
         }
         long base = queues.nextOffset(topic.get(), batch.queueId());

@@ -85,6 +85,15 @@ final class QueueAppender {
         return base;
     }
 
+    /** Gives the queue's next message a higher offset. The caller must store that as the start offset, which makes it durable. */
+    void skipTo(TopicView topic, int queueId, long offset) {
+        if (offset > nextOffset(topic, queueId)) {
+            TopicOffsets cache = offsets.of(topic);
+            markDirty(cache, topic.topicId(), queueId);
+            cache.nextOffsets[queueId] = offset;
+        }
+    }
+
     long nextOffset(TopicView topic, int queueId) {
         TopicOffsets cache = offsets.of(topic);
         if (cache.nextOffsets[queueId] == UNKNOWN) {

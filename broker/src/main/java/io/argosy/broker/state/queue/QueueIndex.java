@@ -115,7 +115,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.store = store;
         this.topics = topics;
         this.savedMessages = new SavedMessageTable(store);
-        this.offsets = new QueueOffsetCache(topics, this::reader);
+        this.offsets = new QueueOffsetCache(topics, startOffsets, this::reader);
         this.derivedMinOffsets = new DerivedMinOffsets(store, topics, savedMessages, offsets, this::reader);
         this.locator = new RangeLocator(this, topics, this::reader);
         this.appender = new QueueAppender(store, topics, offsets, bufferLimits);
@@ -698,9 +698,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             } else {
                 savedMessages.release(ReleaseSavedMessages.decode(payload));
             }
-            // Minimum offsets may have risen. A new generation makes readers compute them again.
-            appliedTrim = new TrimPoint(appliedTrim.logIndex(), appliedTrim.timeMillis(), appliedTrim.generation() + 1);
-            trimPointChanged = true;
+            onMinOffsetsRaised();
             return NO_RESULT;
         }
         TrimLog command = TrimLog.decode(payload);
@@ -717,6 +715,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         appliedTrim = new TrimPoint(Math.max(appliedTrim.logIndex(), upTo), expiryMillis, appliedTrim.generation() + 1);
         trimPointChanged = true;
         return NO_RESULT;
+    }
+
+    /** A new generation makes readers compute the minimum offsets again. */
+    private void onMinOffsetsRaised() {
+        appliedTrim = new TrimPoint(appliedTrim.logIndex(), appliedTrim.timeMillis(), appliedTrim.generation() + 1);
+        trimPointChanged = true;
+    }
+
+    /** Truncates a queue at an offset beyond its end, which its next message gets. The caller's entry must end the batch. */
+    public void startAt(TopicView topic, int queueId, long offset, long timeMillis) {
+        appender.skipTo(topic, queueId, offset);
+        var start = new DeleteBefore.StartOffset(topic.topicId(), queueId, offset);
+        deleteBefore(new DeleteBefore(timeMillis, List.of(start), DeleteBefore.Cause.TRUNCATION));
+        onMinOffsetsRaised();
     }
 
     /** Ends the batch after a deletion, so that appliers get the same {@link #minOffset} on every replica. */

@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
 
+import io.argosy.broker.state.history.StartOffsets;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Arrays;
@@ -13,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 final class QueueOffsetCache {
 
     private final TopicTable topics;
+    private final StartOffsets startOffsets;
     private final Supplier<QueueIndexReader> reader;
     private volatile @Nullable TopicOffsets[] offsetsByTopicId = new @Nullable TopicOffsets[16];
 
-    QueueOffsetCache(TopicTable topics, Supplier<QueueIndexReader> reader) {
+    QueueOffsetCache(TopicTable topics, StartOffsets startOffsets, Supplier<QueueIndexReader> reader) {
+        this.startOffsets = startOffsets;
         this.topics = topics;
         this.reader = reader;
     }
@@ -57,8 +60,10 @@ final class QueueOffsetCache {
                 queueId,
                 UNKNOWN,
                 last.map(ConsecutiveMessageRange::cumulativeBytesAtEnd).orElse(0L));
-        cache.visibleEndOffsets.compareAndSet(
-                queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
+        // An imported queue can start beyond its last row.
+        long end =
+                Math.max(last.map(ConsecutiveMessageRange::endOffset).orElse(0L), startOffsets.get(topicId, queueId));
+        cache.visibleEndOffsets.compareAndSet(queueId, UNKNOWN, end);
     }
 
     void cacheFirstMessage(int topicId, int queueId, MessagePosition position) {

@@ -127,7 +127,7 @@ public final class RecordBatchApplier implements CommandApplier {
 
     private RecordBatchOutcome admit(
             TopicView topic, long nameHash, PublishRecords part, long logIndex, long nowMillis) {
-        if (!topic.hasQueue(part.queueId())) {
+        if (!topic.hasQueue(part.queueId()) || topic.isImporting()) {
             return NO_SUCH_QUEUE;
         }
         long nextOffset = queues.nextOffset(topic, part.queueId());

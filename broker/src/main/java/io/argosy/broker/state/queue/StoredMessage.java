@@ -26,7 +26,7 @@ public record StoredMessage(
         return bytes.remaining();
     }
 
-    /** Returns whether the message was lost in a damaged backup. It then has no bytes, and every reader skips it. */
+    /** Returns whether the message was lost in a damaged backup, or skipped by an import. It then has no bytes, and every reader skips it. */
     public boolean isLost() {
         return bytes.capacity() == 0;
     }

@@ -81,9 +81,12 @@ public record ConditionalEnqueueApplier(
         if (release.cause() instanceof ConditionalEnqueue.PendingDue due) {
             return enqueueDueMessages(due, batch, topic, entry, entryTimeMillis);
         }
+        if (release.cause() instanceof ConditionalEnqueue.Imported imported) {
+            return topic.isPresent() ? enqueueImported(imported, batch, topic.get(), entry) : Outcome.NO_SUCH_QUEUE;
+        }
         // This command moves a message into or out of a dead-letter queue. Reject it if the target topic is deleted:
         // the original would be acknowledged, and its copy lost with the topic.
-        if (topic.isEmpty() || topic.get().isDeleted()) {
+        if (topic.isEmpty() || topic.get().isDeleted() || topic.get().isImporting()) {
             return Outcome.NO_SUCH_QUEUE;
         }
         if (release.cause() instanceof ConditionalEnqueue.Expired expired) {
@@ -111,6 +114,25 @@ public record ConditionalEnqueueApplier(
         return Outcome.DONE;
     }
 
+    /** A range has one store time, so the messages of each time get their own. */
+    private Outcome enqueueImported(
+            ConditionalEnqueue.Imported imported, PublishBatch batch, TopicView topic, LogEntry entry) {
+        if (!topic.isImporting() || queues.nextOffset(topic, batch.queueId()) != imported.firstOffset()) {
+            queues.countUnindexedEntry(topic.topicId(), entry.index(), EntryShares.entryBytes(entry, features));
+            return Outcome.NO_CAUSE;
+        }
+        List<Long> times = imported.storeMillis();
+        TagHashes groups = messageGroupsOf(topic, batch);
+        int first = 0;
+        for (int end = 1; end <= batch.count(); end++) {
+            if (end == batch.count() || !times.get(end).equals(times.get(first))) {
+                append(topic, batch, groups, first, end - first, MessageTtls.NONE, entry, times.get(first));
+                first = end;
+            }
+        }
+        return Outcome.DONE;
+    }
+
     /** Checks all preconditions before changing any state, so that the send takes effect entirely or not at all. */
     private AtomicSendResult applyAtomicSend(
             ConditionalEnqueue.AtomicSend together, PublishBatch batch, LogEntry entry, long entryTimeMillis) {
@@ -133,7 +155,7 @@ public record ConditionalEnqueueApplier(
     }
 
     private boolean queueExists(ConditionalEnqueue.QueueTarget place) {
-        return topics.topic(place.topicId())
+        return topics.topicForSends(place.topicId())
                 .filter(topic -> topic.hasQueue(place.queueId()))
                 .isPresent();
     }
@@ -186,11 +208,23 @@ public record ConditionalEnqueueApplier(
             MessageTtls ttls,
             LogEntry entry,
             long entryTimeMillis) {
-        // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
-        // broker versions do not index them for this command, and all replicas must build the same index.
-        TagHashes groups = topic.isFifo() && features.isOn(Feature.ATOMIC_SEND)
-                ? TagHashes.ofMessageGroups(batch)
-                : TagHashes.NONE;
+        append(topic, batch, messageGroupsOf(topic, batch), first, count, ttls, entry, entryTimeMillis);
+    }
+
+    /** Older broker versions do not index the ordering keys of this command, and all replicas must build the same index. */
+    private TagHashes messageGroupsOf(TopicView topic, PublishBatch batch) {
+        return topic.isFifo() && features.isOn(Feature.ATOMIC_SEND) ? TagHashes.ofMessageGroups(batch) : TagHashes.NONE;
+    }
+
+    private void append(
+            TopicView topic,
+            PublishBatch batch,
+            TagHashes groups,
+            int first,
+            int count,
+            MessageTtls ttls,
+            LogEntry entry,
+            long storeMillis) {
         int sizeBytes =
                 EntryShares.bytesAttributedToMessages(EntryShares.entryBytes(entry, features), batch, first, count);
         queues.append(
@@ -199,7 +233,7 @@ public record ConditionalEnqueueApplier(
                 entry.index(),
                 first,
                 count,
-                entryTimeMillis,
+                storeMillis,
                 batch::tagHash,
                 groups,
                 ttls,

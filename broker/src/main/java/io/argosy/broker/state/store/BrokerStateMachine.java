@@ -61,7 +61,9 @@ public final class BrokerStateMachine implements StateMachine {
                     Command.Kind.FORGET_TOPIC,
                     Command.Kind.WITHDRAW,
                     Command.Kind.CONFIGURE,
-                    Command.Kind.NOTE_CHANGE)
+                    Command.Kind.NOTE_CHANGE,
+                    // An importing topic deletes nothing until it is opened or abandoned.
+                    Command.Kind.IMPORT)
             .map(Command.Kind::code)
             .collect(Collectors.toUnmodifiableSet());
 

@@ -36,6 +36,7 @@ public enum KeyRange {
     GENERATIONS(Family.META, prefix("generation:"), 19, "GenerationStore"),
     CONSUMER_GROUP_COUNTERS(Family.META, key("groups"), 2, "ConsumerProgressStore"),
     FIRST_ACK_TIMEOUT_GROUP_ID(Family.META, key("groups-11"), 11, "ConsumerProgressStore"),
+    IMPORT_RECORDS(Family.META, prefix("import:"), 23, "ImportTable"),
     LAYOUT_VERSION(Family.META, key("layout"), 2, "StateLayoutVersion"),
     TOPIC_LOG_BYTES(Family.META, prefix("log-bytes:"), 16, "TopicLogBytes"),
     LOSS_TIMES(Family.META, prefix("loss-time"), 22, "DeletionCounts"),

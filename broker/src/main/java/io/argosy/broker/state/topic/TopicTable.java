@@ -157,6 +157,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return topic == null || topic.isDeleted() ? Optional.empty() : Optional.of(topic);
     }
 
+    /** Omits an importing topic, in which a send that was accepted just before the import would take the offset of a copy. */
+    public Optional<TopicView> topicForSends(int topicId) {
+        return topic(topicId).filter(topic -> !topic.isImporting());
+    }
+
     @Override
     public Optional<TopicView> topicIncludingDeleted(int topicId) {
         return Optional.ofNullable(topicOrNull(topicId));
@@ -456,6 +461,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
     }
 
+    /** Sets {@link TopicView#importEndIndex}. Call it on the applier thread. */
+    public void setImportEndIndex(TopicView topic, long index) {
+        replace(topic, topic.withImportEndIndex(index));
+    }
+
     TopicCommandOutcome replace(TopicView before, TopicView after) {
         removeFromDeleted(before);
         put(after);
@@ -500,7 +510,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.sizeLimit().orElse(RetentionSizeLimit.NONE),
                 settings.compaction().withoutDefaults().deletingFrom(deletesFromMillis),
                 newQueueList(),
-                settings.partitionMap());
+                settings.partitionMap(),
+                /* importEndIndex= */ 0);
     }
 
     TopicCommandOutcome extendTopicToBrokerGroup(

@@ -33,6 +33,8 @@ import java.util.Optional;
  * @param restorableUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
  * @param reserveBytes the part of the storage that is set aside for the topic's unread messages; 0 if none
  * @param pinned whether clients identify the queues only by number. Without a map, the topic must stay on this broker group alone
+ * @param importEndIndex the log index at which the topic's import from RocketMQ has ended, {@link #IMPORTING} until then, or 0 if the
+ *     topic was not imported. Earlier entries can have messages that are older than the entry
  */
 public record TopicView(
         String name,
@@ -52,7 +54,10 @@ public record TopicView(
         RetentionSizeLimit sizeLimit,
         CompactionPolicy compaction,
         StoredQueueList queueList,
-        Optional<PartitionMap> partitionMap) {
+        Optional<PartitionMap> partitionMap,
+        long importEndIndex) {
+
+    public static final long IMPORTING = Long.MAX_VALUE;
 
     /** Returns the topic that has these settings, and the defaults of all others. They must include the retention. */
     static TopicView of(String name, int topicId, TopicSettings settings) {
@@ -74,7 +79,8 @@ public record TopicView(
                 settings.sizeLimit().orElse(RetentionSizeLimit.NONE),
                 settings.compaction(),
                 settings.queueList().orElse(StoredQueueList.NONE),
-                settings.partitionMap());
+                settings.partitionMap(),
+                settings.importEndIndex());
     }
 
     /** Returns the settings from which {@link #of} makes this topic. */
@@ -154,7 +160,8 @@ public record TopicView(
                 .withSizeLimit(unless(sizeLimit, RetentionSizeLimit.NONE))
                 .withCompaction(compaction)
                 .withQueueList(unless(queueList, StoredQueueList.NONE))
-                .withPartitionMap(partitionMap);
+                .withPartitionMap(partitionMap)
+                .withImportEndIndex(importEndIndex);
     }
 
     private static <T> Optional<T> unless(T value, T byDefault) {
@@ -185,7 +192,22 @@ public record TopicView(
                 compaction.mergedWith(
                         change.compaction(), change.retentionGracePeriod().untilMillis()),
                 queueListAfter(change),
-                change.partitionMap().or(() -> partitionMap));
+                change.partitionMap().or(() -> partitionMap),
+                importEndIndex);
+    }
+
+    /** Returns whether the topic is being copied from RocketMQ. It is then closed to clients, and keeps all its messages. */
+    public boolean isImporting() {
+        return importEndIndex == IMPORTING;
+    }
+
+    /** Returns what clients may do now. Unlike the setting, this considers an import. */
+    public TopicPermission clientPermission() {
+        return isImporting() ? TopicPermission.NONE : permission;
+    }
+
+    TopicView withImportEndIndex(long index) {
+        return of(name, topicId, settings().withImportEndIndex(index));
     }
 
     /** Returns whether sends are rejected once the topic's unread messages fill its reserve, or its share if it has none. */
@@ -208,16 +230,16 @@ public record TopicView(
 
     /** Returns whether compaction may remove messages at that time. After it is turned on, it waits for a grace period. */
     public boolean compactsAt(long millis) {
-        return isCompacted() && millis >= compaction.compactsFromMillis();
+        return !isImporting() && isCompacted() && millis >= compaction.compactsFromMillis();
     }
 
     private boolean appliesRetentionAt(long millis) {
-        return compaction.cleanup().deletes() && millis >= compaction.deletesFromMillis();
+        return !isImporting() && compaction.cleanup().deletes() && millis >= compaction.deletesFromMillis();
     }
 
     /** Returns whether a lack of space deletes none of the topic's messages, even if they have been read. */
     public boolean keepsAllWhenFull() {
-        return retainsForever() || isCompacted();
+        return retainsForever() || isCompacted() || isImporting();
     }
 
     /**

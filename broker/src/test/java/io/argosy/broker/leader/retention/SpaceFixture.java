@@ -77,7 +77,8 @@ abstract class SpaceFixture {
                     RetentionSizeLimit.NONE,
                     compaction,
                     StoredQueueList.NONE,
-                    Optional.empty());
+                    Optional.empty(),
+                    /* importEndIndex= */ 0);
         }
 
         TopicBacklog backlog() {

@@ -113,7 +113,11 @@ class AuditEventFormatterTest {
                         "SurveyBrokerGroup",
                         "ForwardOffsets",
                         "ExecuteBranchStep",
-                        "NoteChange");
+                        "NoteChange",
+                        // The audit log has the beginning and the end of an import.
+                        "DescribeImports",
+                        "ImportMessages",
+                        "ReadImported");
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.ChangeImport;
 import io.argosy.broker.state.command.ChangePart;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CompactionPolicy;
@@ -298,6 +299,11 @@ public final class InspectRaftLogCommand extends ParentCommand {
                                 + atomicSend.targets() + ", acknowledging "
                                 + atomicSend.ackedMessages().size();
                     }
+                    if (release.cause() instanceof ConditionalEnqueue.Imported imported) {
+                        body.put("firstOffset", imported.firstOffset());
+                        yield "imported at offset " + imported.firstOffset() + ": "
+                                + describePublish(body, release.messages());
+                    }
                     if (release.cause() instanceof ConditionalEnqueue.Expired expired) {
                         String group = expired.originals().get(0).group();
                         body.put("consumerGroup", group);
@@ -383,6 +389,11 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("changes", update.changes().size());
                     yield TextFormatting.formatCount(update.changes().size(), "change")
                             + " of the offset copy of broker group " + update.host();
+                }
+                case IMPORT -> {
+                    ChangeImport change = ChangeImport.decode(payload);
+                    body.put("topicId", change.topicId());
+                    yield "topic=" + change.topicId() + " " + change.step();
                 }
                 case PEER_TOPICS -> {
                     RecordPeerTopics change = RecordPeerTopics.decode(payload);

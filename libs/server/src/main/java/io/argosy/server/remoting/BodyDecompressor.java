@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.remoting;
+package io.argosy.server.remoting;
 
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.protobuf.ByteString;
@@ -12,9 +12,9 @@ import net.jpountz.lz4.LZ4FrameInputStream;
  * Decompresses message bodies. A message from a remoting producer is stored uncompressed, so that all kinds of clients
  * can read it.
  */
-final class BodyDecompressor {
+public final class BodyDecompressor {
 
-    static final int COMPRESSED_FLAG = 1;
+    public static final int COMPRESSED_FLAG = 1;
 
     private static final int CODEC_SHIFT = 8;
     private static final int CODEC_MASK = 7;
@@ -29,7 +29,7 @@ final class BodyDecompressor {
      * @return the body, truncated to {@code bytesMax + 1} bytes so that the caller can detect an oversized one
      * @throws IOException if the body is corrupt
      */
-    static ByteString decompress(ByteString body, int systemFlag, int bytesMax) throws IOException {
+    public static ByteString decompress(ByteString body, int systemFlag, int bytesMax) throws IOException {
         int codec = systemFlag >>> CODEC_SHIFT & CODEC_MASK;
         try (InputStream in = switch (codec) {
             case LZ4 -> new LZ4FrameInputStream(body.newInput());

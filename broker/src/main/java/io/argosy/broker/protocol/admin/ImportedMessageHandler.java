@@ -1,0 +1,181 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.deadletter.RemotingDeadLetterWriter;
+import io.argosy.broker.leader.publish.MessageImporter;
+import io.argosy.broker.leader.publish.MessageImporter.Copy;
+import io.argosy.broker.protocol.remoting.ImportedMessageCodec;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ImportMessagesRequest;
+import io.argosy.proto.v1.ImportMessagesResponse;
+import io.argosy.proto.v1.ImportedMessage;
+import io.argosy.proto.v1.ReadImportedRequest;
+import io.argosy.proto.v1.ReadImportedResponse;
+import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+
+/** Handles the admin requests that store the messages of an import, and read them back. Runs on the leader. */
+record ImportedMessageHandler(AdminDependencies dependencies) {
+
+    private static final int MESSAGES_MAX = 1024;
+
+    /** Bounds what compressed bodies expand to. */
+    private static final int STORED_BYTES_MAX = 6 << 20;
+
+    private static final int READ_BYTES_MAX = 2 << 20;
+
+    void store(ImportMessagesRequest request, AdminCall<ImportMessagesResponse> call) {
+        TopicView topic = ImportHandler.requireTopic(dependencies, request.getName(), request.getTopicId(), call)
+                .orElse(null);
+        if (topic == null || call.rejectIfInvalid(problemOf(request, topic))) {
+            return;
+        }
+        var response = ImportMessagesResponse.newBuilder().setStatus(AdminResponses.OK);
+        List<Copy> copies = new ArrayList<>();
+        long bytes = 0;
+        for (ImportedMessage message : request.getMessagesList()) {
+            Copy copy;
+            try {
+                copy = convert(request, topic, message);
+            } catch (IllegalArgumentException e) {
+                call.respond(response.setInvalidIndex(copies.size())
+                        .setInvalidReason(String.valueOf(e.getMessage()))
+                        .build());
+                return;
+            }
+            copies.add(copy);
+            bytes += copy.bytes().remaining();
+            if (bytes > STORED_BYTES_MAX) {
+                call.end(AdminResponses.invalid("the uncompressed messages exceed " + STORED_BYTES_MAX + " bytes"));
+                return;
+            }
+        }
+        Consumer<Outcome<Boolean>> listener = outcome -> {
+            if (outcome instanceof Outcome.Done<Boolean> done) {
+                call.respond(response.setConflict(!done.result()).build());
+            } else {
+                call.failOrForward(outcome);
+            }
+        };
+        if (request.hasCursor()) {
+            importer()
+                    .schedule(topic, request.getQueueId(), ImportHandler.decode(request.getCursor()), copies, listener);
+        } else {
+            importer().append(topic, request.getQueueId(), request.getFirstOffset(), copies, listener);
+        }
+    }
+
+    private static Optional<String> problemOf(ImportMessagesRequest request, TopicView topic) {
+        if (request.getMessagesCount() == 0 || request.getMessagesCount() > MESSAGES_MAX) {
+            return Optional.of("a request must have 1 to " + MESSAGES_MAX + " messages");
+        }
+        long skipped = request.getMessagesList().stream()
+                .filter(message -> message.getRecord().isEmpty())
+                .count();
+        if (skipped > 0 && skipped < request.getMessagesCount()) {
+            return Optional.of("skipped messages need a request of their own");
+        }
+        Optional<String> conditionProblem = switch (request.getConditionCase()) {
+            case FIRST_OFFSET -> Optional.empty();
+            case CURSOR -> ImportHandler.keyProblem(request.getCursor());
+            case CONDITION_NOT_SET -> Optional.of("the request has neither an offset nor a cursor");
+        };
+        return conditionProblem.or(() -> ImportHandler.queueProblem(topic, request.getQueueId()));
+    }
+
+    /** @throws IllegalArgumentException if the message cannot be stored */
+    private Copy convert(ImportMessagesRequest request, TopicView topic, ImportedMessage message) {
+        if (request.hasFirstOffset() && message.getRecord().isEmpty()) {
+            return Copy.SKIPPED;
+        }
+        var source = StoredRemotingMessage.decode(message.getRecord().asReadOnlyByteBuffer());
+        ImportedMessageCodec codec = codecOf(topic, request.getQueueId());
+        if (request.hasFirstOffset()) {
+            return importer().validate(topic, codec.toStored(source, OptionalLong.empty()), source.storeMillis());
+        }
+        long dueMillis = message.getDueMillis();
+        if (!ResourceNames.isDlqTopic(topic.name())) {
+            return importer().validate(topic, codec.toStored(source, OptionalLong.of(dueMillis)), dueMillis);
+        }
+        Copy copy = importer().validate(topic, codec.toStored(source, OptionalLong.empty()), dueMillis);
+        return new Copy(asDeadLetter(copy, topic, message, source), copy.tagHash(), /* millis= */ 0);
+    }
+
+    private static ByteBuffer asDeadLetter(
+            Copy copy, TopicView deadLetters, ImportedMessage message, StoredRemotingMessage source) {
+        String group = deadLetters.name().substring(ResourceNames.DEAD_LETTER_PREFIX.length());
+        // As for a remoting consumer's dead letter, the retry topic stands in for an unknown origin.
+        boolean hasOrigin =
+                ResourceNames.topicNameError(message.getOriginTopic()).isEmpty();
+        String origin = hasOrigin ? message.getOriginTopic() : ResourceNames.RETRY_PREFIX + group;
+        var request = new CopyRequest(
+                group,
+                new QueueName(origin, 0),
+                /* offset= */ 0,
+                origin,
+                copy.bytes(),
+                Math.max(1, source.reconsumeTimes()),
+                "its consumer group had not processed it when it was migrated from RocketMQ",
+                /* senderId= */ 0);
+        try {
+            return RemotingDeadLetterWriter.buildDeadLetter(request, group, deadLetters.name())
+                    .serialize();
+        } catch (IOException e) {
+            throw new IllegalStateException("a validated message cannot be parsed", e);
+        }
+    }
+
+    void read(ReadImportedRequest request, AdminCall<ReadImportedResponse> call) {
+        int topicId = request.getTopicId();
+        int queueId = request.getQueueId();
+        TopicView topic = ImportHandler.requireTopic(dependencies, request.getName(), topicId, call)
+                .orElse(null);
+        if (topic == null || call.rejectIfInvalid(ImportHandler.queueProblem(topic, queueId))) {
+            return;
+        }
+        QueueIndex queues = dependencies.state().queues();
+        long offset = Math.max(request.getOffset(), queues.minOffset(topicId, queueId));
+        int count = (int) Math.min(Integer.toUnsignedLong(request.getCountMax()), MESSAGES_MAX);
+        var ranges = queues.locate(topicId, queueId, offset, Math.max(1, count));
+        call.after(
+                dependencies.leader().newQueueReader().read(topicId, queueId, ranges, READ_BYTES_MAX),
+                messages -> call.respond(encode(codecOf(topic, queueId), offset, messages)));
+    }
+
+    /** Ends before a gap, so that the records are consecutive. */
+    private static ReadImportedResponse encode(ImportedMessageCodec codec, long offset, List<StoredMessage> messages) {
+        long first = messages.isEmpty() ? offset : messages.get(0).offset();
+        var response =
+                ReadImportedResponse.newBuilder().setStatus(AdminResponses.OK).setFirstOffset(first);
+        for (StoredMessage message : messages) {
+            if (message.offset() != first + response.getRecordsCount()) {
+                break;
+            }
+            response.addRecords(
+                    message.isLost()
+                            ? ByteString.EMPTY
+                            : codec.toRecord(message.bytes(), message.offset(), message.timestampMillis()));
+        }
+        return response.build();
+    }
+
+    private static ImportedMessageCodec codecOf(TopicView topic, int queueId) {
+        return new ImportedMessageCodec(topic.name(), queueId, topic.isFifo());
+    }
+
+    private MessageImporter importer() {
+        return dependencies.leader().importer();
+    }
+}
