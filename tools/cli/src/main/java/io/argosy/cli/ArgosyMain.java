@@ -23,6 +23,7 @@ import io.argosy.cli.messages.MessageCommand;
 import io.argosy.cli.messages.ProduceCommand;
 import io.argosy.cli.messages.TailCommand;
 import io.argosy.cli.messages.TxnCommand;
+import io.argosy.cli.migrate.MigrateCommand;
 import io.argosy.cli.monitoring.GenerateMonitoringCommand;
 import io.argosy.cli.output.StandardOutput;
 import io.argosy.cli.profiles.ProfileCommand;
@@ -119,6 +120,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             NamespaceCommand.class,
             ExportCommand.class,
             ApplyCommand.class,
+            MigrateCommand.class,
             AuditCommand.class,
             ProfileCommand.class,
             ConsoleCommand.class,

@@ -127,6 +127,10 @@ public final class TopicCommand extends ParentCommand {
                             + found.blockingTexts()
                                     .map(text -> text + System.lineSeparator())
                                     .collect(Collectors.joining()));
+            if (found.topic().isImporting()) {
+                connection.printNote("argosy: the topic is being copied from RocketMQ, so clients cannot use it yet;"
+                        + " see 'argosy migrate rocketmq status'");
+            }
             ListTopicsCommand.explainCounts(
                     connection, found.topic().rows(), found.hasGaps() ? found.topic().rows().stream() : Stream.empty());
         }

@@ -174,6 +174,25 @@ class FeatureCombinationTest {
     }
 
     @Test
+    void importedMessagesKeepTheirOffsetsAndTimesThroughAMoveToHistory() throws Exception {
+        verifyScript(
+                Layout.ONE_BROKER_GROUP,
+                "send with Kafka, import from RocketMQ, import from RocketMQ, import from RocketMQ, move to history, change the leader,"
+                        + " import from RocketMQ, import from RocketMQ, open the imported topic, import a due message");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"ONE_BROKER_GROUP", "REPLICATED_PARTICIPANT"})
+    void importContinuesThroughAFullStorageARestartAndARestore(Layout wanted) throws Exception {
+        verifyScript(
+                wanted,
+                "send with Kafka, retry a payment, import from RocketMQ, fill the storage, restart a replica and make it lead,"
+                        + " import from RocketMQ, restore, import from RocketMQ, open the imported topic, import a due message,"
+                        + " hand over, import a due message, move to history");
+    }
+
+    @Test
     void recalledMessagesAndSkippedRetriesStayCanceledThroughAFailoverAndAMoveToHistory() throws Exception {
         verifyScript(
                 Layout.REPLICATED_COORDINATOR,

@@ -124,6 +124,21 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     scenario -> scenario.reminders.hasPendingMessages(),
                     (scenario, random) -> scenario.reminders.deliverAll()),
             new Operation(
+                    "import from RocketMQ",
+                    4,
+                    scenario -> !scenario.migrated.isOpen(),
+                    (scenario, random) -> scenario.migrated.importMessages(random)),
+            new Operation(
+                    "open the imported topic",
+                    6,
+                    scenario -> scenario.migrated.isImporting(),
+                    (scenario, random) -> scenario.migrated.open()),
+            new Operation(
+                    "import a due message",
+                    6,
+                    scenario -> scenario.migrated.isOpen(),
+                    (scenario, random) -> scenario.migrated.importADueMessage()),
+            new Operation(
                     "send to the spread topic with Argosy",
                     3,
                     Scenario::isMapped,

@@ -30,6 +30,7 @@ record Reader(String name, Check check) {
             new Reader("journal", ClientReaders::fetchJournal),
             new Reader("payments", (scenario, random) -> scenario.payments.verify()),
             new Reader("reminders", (scenario, random) -> scenario.reminders.verify()),
+            new Reader("imported topic", (scenario, random) -> scenario.migrated.verify(random)),
             new Reader("Kafka clients of the spread topic", (scenario, random) -> scenario.spread.verifyPartitions()),
             new Reader("Kafka consumer of all dead letters", (scenario, random) -> scenario.spread.verifyDeadLetters()),
             ofTopic("Argosy pull consumer", ClientReaders::pullWithArgosy),

@@ -57,6 +57,7 @@ final class Scenario implements AutoCloseable {
     final Payments payments;
     final SpreadTopic spread;
     final Reminders reminders;
+    final MigratedTopic migrated;
     final ScramUser scramUser;
 
     KafkaClients journalClients;
@@ -85,8 +86,19 @@ final class Scenario implements AutoCloseable {
         this.payments = new Payments(this);
         this.spread = new SpreadTopic(this);
         this.reminders = new Reminders(this);
+        this.migrated = new MigratedTopic(this);
         this.scramUser = new ScramUser(this);
         connect();
+        try {
+            createTopics();
+            initialQueueList = queueList();
+        } catch (IOException | RuntimeException | AssertionError e) {
+            disconnect();
+            throw e;
+        }
+    }
+
+    private void createTopics() {
         var request = CreateTopicRequest.newBuilder()
                 .setName(topic)
                 .setQueueCount(model.queues.size())
@@ -108,7 +120,6 @@ final class Scenario implements AutoCloseable {
         compacted.getCompactionBuilder().setCleanupPolicy(CleanupPolicy.CLEANUP_POLICY_COMPACT);
         createTopic(compacted, layout.brokerGroups);
         awaitRoute();
-        initialQueueList = queueList();
     }
 
     void createTopic(CreateTopicRequest.Builder request, List<String> groups) {
@@ -360,6 +371,7 @@ final class Scenario implements AutoCloseable {
             payments.deleteTopics();
             spread.deleteTopics();
             reminders.deleteTopics();
+            migrated.deleteTopic();
             scramUser.delete();
             if (isBackupEnabled()) {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);

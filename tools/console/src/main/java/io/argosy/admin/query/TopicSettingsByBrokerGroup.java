@@ -48,6 +48,10 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
         return places().stream().anyMatch(TopicInfo::getPinned);
     }
 
+    public boolean isImporting() {
+        return places().stream().anyMatch(TopicInfo::getImporting);
+    }
+
     public boolean isPriority() {
         return TopicChangePlanner.isPriority(TopicType.TOPIC_TYPE_UNSPECIFIED, places());
     }

@@ -1,0 +1,28 @@
+package io.argosy.cli.migrate;
+
+import io.argosy.cli.migrate.BrokerMapping.Part;
+import io.argosy.cli.migrate.BrokerMapping.Segment;
+import java.util.List;
+
+/**
+ * The source of a topic's queues. Each part of the copy stores the whole layout.
+ *
+ * @param beginMillis when the copy was begun
+ * @param abandoned whether the copy is being deleted, so that no cut-over may use it
+ */
+record CopyLayout(String nameServers, String cluster, long beginMillis, boolean abandoned, List<Part> parts) {
+
+    static final String KEY = "layout";
+
+    CopyLayout {
+        parts = List.copyOf(parts);
+    }
+
+    CopyLayout asAbandoned() {
+        return new CopyLayout(nameServers, cluster, beginMillis, true, parts);
+    }
+
+    List<Segment> segments() {
+        return parts.stream().flatMap(part -> part.segments().stream()).toList();
+    }
+}

@@ -1,0 +1,94 @@
+package io.argosy.cli.migrate;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.cli.migrate.BrokerMapping.Part;
+import io.argosy.cli.migrate.BrokerMapping.Segment;
+import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.name.ShellQuoting;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Begins the copy of a topic: creates its parts or takes over empty ones, closes them to clients, and stores the layout. */
+record CopyStarter(Migration migration, BrokerMapping mapping, String nameServers) {
+
+    /** What {@link #begin} will do. */
+    record Start(CreateTopicRequest topic, CopyLayout layout) {}
+
+    /** Runs all checks, and changes nothing. */
+    Start plan(SourceTopics source, String topic, Set<String> brokerGroups, List<TargetTopic> existing) {
+        CommandFailure.rejectIfPresent(
+                source.obstacleOf(topic).map(obstacle -> "topic " + topic + " cannot be copied: " + obstacle));
+        CopyLayout layout = existing.stream()
+                .flatMap(part -> part.read(CopyLayout.KEY, CopyLayout.class).stream())
+                .findFirst()
+                .orElseGet(() -> new CopyLayout(
+                        nameServers,
+                        migration.source().name(),
+                        migration.clock().millis(),
+                        /* abandoned= */ false,
+                        mapping.partsOf(topic, source.segmentsOf(topic), brokerGroups)));
+        Collection<SourceTopic> settings = source.settingsOf(topic).values();
+        var request = CreateTopicRequest.newBuilder().setName(topic);
+        if (!existing.isEmpty()) {
+            request.setType(existing.get(0).info().getType())
+                    .setOrdered(existing.get(0).info().getOrdered());
+        } else if (settings.stream().anyMatch(SourceTopic::isFifo)) {
+            request.setType(TopicType.TOPIC_TYPE_FIFO);
+        } else {
+            request.setOrdered(settings.stream().anyMatch(SourceTopic::order));
+        }
+        CommandFailure.rejectIfPresent(
+                request.getType() == TopicType.TOPIC_TYPE_FIFO && layout.parts().size() > 1,
+                "FIFO topic " + topic + " must be in one broker group; follow it alone, with --map "
+                        + layout.segments().stream().map(Segment::broker).collect(Collectors.joining(",")) + "=GROUP");
+        existing.forEach(part -> CommandFailure.rejectIfPresent(problemOf(part, layout)
+                .map(problem -> part + " " + problem
+                        + "; delete the topic with 'argosy topic delete --permanent "
+                        + ShellQuoting.quoteLastArgument(topic)
+                        + "', or copy only other topics")));
+        return new Start(request.build(), layout);
+    }
+
+    private static Optional<String> problemOf(TargetTopic part, CopyLayout layout) {
+        Optional<Part> wanted = layout.parts().stream()
+                .filter(each -> each.brokerGroup().equals(part.brokerGroup()))
+                .findFirst();
+        if (layout.abandoned()) {
+            return Optional.of("remains from an abandoned copy");
+        }
+        if (wanted.isEmpty()) {
+            return Optional.of("would get no queue of RocketMQ");
+        }
+        if (part.info().getQueueCount() > wanted.get().queueCount()) {
+            return Optional.of("has " + part.info().getQueueCount() + " queues, and RocketMQ has "
+                    + wanted.get().queueCount() + " for it");
+        }
+        boolean isUsed = part.state().getOpened()
+                || part.state().getEndOffsetsList().stream().anyMatch(end -> end > 0);
+        return isUsed && !part.info().getImporting() ? Optional.of("is in use") : Optional.empty();
+    }
+
+    /** Each step can be repeated. */
+    void begin(Start start) {
+        TargetCluster target = migration.target();
+        for (Part wanted : start.layout.parts()) {
+            TargetTopic part = target.create(
+                    wanted.brokerGroup(),
+                    start.topic.toBuilder().setQueueCount(wanted.queueCount()).build());
+            if (part.info().getQueueCount() < wanted.queueCount()) {
+                target.addQueues(part, wanted.queueCount());
+            }
+            CommandFailure.rejectIfPresent(
+                    !target.begin(part, wanted.queueCount()),
+                    part + " is in use, so it cannot take a copy; keep clients away from it, and delete it");
+            if (part.record(CopyLayout.KEY).getVersion() == 0) {
+                target.store(part, part.replacement(CopyLayout.KEY, start.layout));
+            }
+        }
+    }
+}

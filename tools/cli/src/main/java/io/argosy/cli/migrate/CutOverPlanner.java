@@ -1,0 +1,222 @@
+package io.argosy.cli.migrate;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.migrate.BrokerMapping.Part;
+import io.argosy.cli.migrate.CutOverRecord.Phase;
+import io.argosy.cli.migrate.QueueCopy.Origin;
+import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ShellQuoting;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/** Finds the topics and consumer groups that must move together, and checks that they can. It changes nothing. */
+record CutOverPlanner(Migration migration) {
+
+    /** A cut-over copies this many messages in a few seconds. */
+    private static final long REMAINING_MAX = 100_000;
+
+    /** The time that consumers get for the messages that they have not read yet. */
+    private static final Duration READING_TIME = Duration.ofDays(1);
+
+    /** A cut-over that has passed its checks. */
+    record Plan(StoredCutOver stored, List<TopicCopy> copies, SourceOffsets offsets, long remainingCount) {
+
+        String describe() {
+            CutOverRecord record = stored.record();
+            List<String> lines = new ArrayList<>();
+            lines.add("The cut-over moves:");
+            for (TopicCopy copy : copies) {
+                for (Part part : copy.layout().parts()) {
+                    lines.add("  topic " + copy.name() + ": "
+                            + part.segments().stream()
+                                    .map(each -> TextFormatting.formatCount(each.queueCount(), "queue") + " of "
+                                            + each.broker())
+                                    .collect(Collectors.joining(" and "))
+                            + " to broker group " + part.brokerGroup());
+                }
+            }
+            record.groups()
+                    .forEach(group -> lines.add("  consumer group " + group + ", with its retries and dead letters"));
+            lines.add("It seals these topics in RocketMQ, so their producers fail until they use Argosy's address.");
+            lines.add(TextFormatting.formatCount(remainingCount, "message") + " must still be copied.");
+            return String.join("\n", lines);
+        }
+    }
+
+    /** Plans a new cut-over. The ignored consumer groups stay in RocketMQ. */
+    Plan plan(MigrationState state, List<String> requested, Set<String> ignoredGroups) {
+        requested.forEach(state::requireCopyOf);
+        SourceTopics source = SourceTopics.of(migration.source());
+        Set<String> applicationTopics = source.applicationTopics();
+        SourceOffsets offsets = SourceOffsets.read(migration.source(), applicationTopics::contains);
+        Map<String, Set<String>> topicsByGroup = subscriptions(offsets, applicationTopics);
+        for (String group : ignoredGroups) {
+            CommandFailure.throwUsageErrorIf(
+                    topicsByGroup.remove(group) == null, "--ignore-group: RocketMQ has no consumer group " + group);
+        }
+        Set<String> topics = new TreeSet<>(requested);
+        Set<String> groups = new TreeSet<>();
+        int groupCount;
+        do {
+            groupCount = groups.size();
+            topicsByGroup.forEach((group, read) -> {
+                if (!Collections.disjoint(read, topics) && groups.add(group)) {
+                    read.forEach(topic -> requireMovable(state, topic, group));
+                    topics.addAll(read);
+                }
+            });
+        } while (groups.size() > groupCount);
+
+        List<TopicCopy> copies = state.copiesOf(topics);
+        copies.forEach(copy -> requireSameQueues(copy, source));
+        var record = new CutOverRecord(
+                UUID.randomUUID().toString(),
+                /* runId= */ "",
+                Phase.SEALING,
+                List.copyOf(topics),
+                List.copyOf(groups),
+                settingsToSeal(source, topics, groups),
+                Map.of());
+        return check(new StoredCutOver(copies.get(0).parts().get(0), record), copies, offsets);
+    }
+
+    /** Repeats the checks of a cut-over that has stopped before its point of no return. */
+    Plan planResumption(MigrationState state, StoredCutOver stored) {
+        List<String> topics = stored.record().topics();
+        return check(stored, state.copiesOf(topics), SourceOffsets.read(migration.source(), topics::contains));
+    }
+
+    /** A consumer that has committed nothing, such as a broadcasting one, is known only while it is connected. */
+    private Map<String, Set<String>> subscriptions(SourceOffsets offsets, Set<String> applicationTopics) {
+        Map<String, Set<String>> topicsByGroup = new ConcurrentHashMap<>();
+        offsets.byGroup().keySet().forEach(group -> topicsByGroup.put(group, new TreeSet<>(offsets.topicsOf(group))));
+        for (SourceBroker broker : migration.source().brokers().values()) {
+            Workers.forEach(broker.consumerGroups().keySet(), group -> {
+                Set<String> topics = topicsByGroup.computeIfAbsent(group, absent -> new TreeSet<>());
+                broker.consumers(group).forEach(consumer -> topics.addAll(consumer.topics()));
+                topics.retainAll(applicationTopics);
+            });
+        }
+        return new TreeMap<>(topicsByGroup);
+    }
+
+    private static void requireMovable(MigrationState state, String topic, String group) {
+        String remedy = ", or leave the consumer group in RocketMQ with --ignore-group "
+                + ShellQuoting.quoteLastArgument(group);
+        String link = "consumer group " + group + " also reads topic " + topic;
+        CommandFailure.rejectIfPresent(
+                state.copyOf(topic).isEmpty(),
+                link + ", which has no copy; run 'argosy migrate rocketmq follow "
+                        + ShellQuoting.quoteLastArgument(topic) + "'" + remedy);
+        CommandFailure.rejectIfPresent(
+                state.cutOverOf(topic).isPresent() || state.isSwitched(topic),
+                link + ", which belongs to another cut-over; abandon that one if it is unfinished" + remedy);
+    }
+
+    private static void requireSameQueues(TopicCopy copy, SourceTopics source) {
+        Optional<String> problem = source.obstacleOf(copy.name());
+        if (problem.isEmpty()
+                && !source.segmentsOf(copy.name()).equals(copy.layout().segments())) {
+            problem = Optional.of(
+                    "its brokers or queues in RocketMQ have changed since the copy began. Start any broker that is"
+                            + " down, or run 'argosy migrate rocketmq abandon "
+                            + ShellQuoting.quoteLastArgument(copy.name())
+                            + "' and copy it again");
+        }
+        CommandFailure.rejectIfPresent(problem.map(text -> "topic " + copy.name() + " cannot be cut over: " + text));
+    }
+
+    private static Map<String, List<String>> settingsToSeal(
+            SourceTopics source, Set<String> topics, Set<String> groups) {
+        Set<String> names = new TreeSet<>(topics);
+        groups.forEach(group -> names.add(SystemTopics.retryTopic(group)));
+        Map<String, List<String>> settings = new TreeMap<>();
+        source.byBroker()
+                .forEach((broker, all) -> settings.put(
+                        broker,
+                        all.values().stream()
+                                .filter(topic -> names.contains(topic.name()))
+                                .map(SourceTopic::encode)
+                                .toList()));
+        return settings;
+    }
+
+    private Plan check(StoredCutOver stored, List<TopicCopy> copies, SourceOffsets offsets) {
+        CutOverRecord record = stored.record();
+        var proof = new CutOverProof(migration, record);
+        proof.requireNoConsumers();
+        proof.requireCopiesUnchanged(copies);
+        List<QueueCopy> queues = TopicCopy.queuesOf(copies);
+        Map<Origin, SourceBroker.Bounds> bounds = migration.sourceBounds(queues);
+        long remaining = Migration.remaining(queues, bounds);
+        CommandFailure.rejectIfPresent(
+                remaining > REMAINING_MAX,
+                TextFormatting.formatCount(remaining, "message")
+                        + " must still be copied, which would take too long; let"
+                        + " 'argosy migrate rocketmq follow' catch up first");
+        Workers.forEach(queues, queue -> {
+            long end = Objects.requireNonNull(bounds.get(queue.origin())).end();
+            proof.requireFifoQueueDrained(queue, offsets, end);
+            requireRetention(queue, record.groups(), offsets, end);
+        });
+        return new Plan(stored, copies, offsets, remaining);
+    }
+
+    /** The messages keep their store times, so the opening could delete unread ones at once. */
+    private void requireRetention(QueueCopy queue, List<String> groups, SourceOffsets offsets, long end) {
+        TopicInfo topic = queue.part().info();
+        for (String group : groups) {
+            long firstUnread = offsets.offsetIn(queue, group);
+            if (firstUnread >= end || !offsets.topicsOf(group).contains(topic.getName())) {
+                continue;
+            }
+            String alter = "'argosy topic alter " + ShellQuoting.quoteLastArgument(topic.getName());
+            CommandFailure.rejectIfPresent(
+                    topic.getRetentionBytes() != 0,
+                    "the size limit of topic " + topic.getName() + " could delete messages that consumer group " + group
+                            + " has not read; run " + alter
+                            + " --retention-bytes none', and set the limit after the cut-over");
+            List<StoredRemotingMessage> oldest =
+                    migration.read(queue.origin(), firstUnread, 1).messages();
+            long storeMillis = oldest.isEmpty()
+                    ? storeMillisOfCopy(queue, firstUnread)
+                    : oldest.get(0).storeMillis();
+            Duration needed = READING_TIME.plusMillis(migration.clock().millis() - storeMillis);
+            CommandFailure.rejectIfPresent(
+                    topic.getRetentionMillis() < needed.toMillis(),
+                    "the retention of topic " + topic.getName()
+                            + " would delete messages within a day that consumer group " + group + " has not read; run "
+                            + alter + " --retention " + (needed.toDays() + 1) + "d'");
+        }
+    }
+
+    /** RocketMQ can have deleted a message that the copy still has. */
+    private long storeMillisOfCopy(QueueCopy queue, long offset) {
+        return migration
+                .target()
+                .read(queue.part(), queue.queueId(), offset, SourceMessage.BATCH_COUNT_MAX)
+                .getRecordsList()
+                .stream()
+                .filter(record -> !record.isEmpty())
+                .map(record -> StoredRemotingMessage.decode(record.asReadOnlyByteBuffer())
+                        .storeMillis())
+                .findFirst()
+                .orElse(migration.clock().millis());
+    }
+}

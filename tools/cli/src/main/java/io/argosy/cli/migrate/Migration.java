@@ -1,0 +1,65 @@
+package io.argosy.cli.migrate;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.cli.migrate.QueueCopy.Origin;
+import io.argosy.cli.migrate.source.QueueRead;
+import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceCluster;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The two clusters of a migration, and the options that all its steps share.
+ *
+ * @param notes prints a line for the operator; thread-safe
+ */
+record Migration(
+        SourceCluster source,
+        TargetCluster target,
+        RateLimiter rate,
+        SkipPolicy skips,
+        InstantSource clock,
+        Consumer<String> notes) {
+
+    SourceBroker broker(String name) {
+        SourceBroker broker = source.brokers().get(name);
+        if (broker == null) {
+            throw CommandFailure.unreachable(
+                    "RocketMQ's name servers do not list broker " + name + "; start its master");
+        }
+        return broker;
+    }
+
+    QueueRead read(Origin origin, long offset, int countMax) {
+        QueueRead read = broker(origin.broker()).read(origin.queue(), offset, countMax);
+        rate.charge(read.messages().stream()
+                .mapToLong(message -> message.raw().size())
+                .sum());
+        return read;
+    }
+
+    /** Returns the present offsets of the queues in RocketMQ. */
+    Map<Origin, SourceBroker.Bounds> sourceBounds(List<QueueCopy> queues) {
+        Map<Origin, SourceBroker.Bounds> bounds = new ConcurrentHashMap<>();
+        Workers.forEach(queues, queue -> bounds.put(queue.origin(), boundsOf(queue)));
+        return bounds;
+    }
+
+    SourceBroker.Bounds boundsOf(QueueCopy queue) {
+        return broker(queue.origin().broker()).bounds(queue.origin().queue());
+    }
+
+    /** Returns the number of messages that RocketMQ has, and the copies lack. */
+    static long remaining(List<QueueCopy> queues, Map<Origin, SourceBroker.Bounds> source) {
+        long remaining = 0;
+        for (QueueCopy queue : queues) {
+            SourceBroker.Bounds bounds = Objects.requireNonNull(source.get(queue.origin()));
+            remaining += Math.max(0, bounds.end() - Math.max(bounds.start(), queue.endOffset()));
+        }
+        return remaining;
+    }
+}

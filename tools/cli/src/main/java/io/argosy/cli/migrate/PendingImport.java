@@ -1,0 +1,302 @@
+package io.argosy.cli.migrate;
+
+import com.google.protobuf.ByteString;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.migrate.CutOverRecord.Phase;
+import io.argosy.cli.migrate.QueueCopy.Origin;
+import io.argosy.cli.migrate.source.PendingItem;
+import io.argosy.cli.migrate.source.PendingMessages;
+import io.argosy.cli.migrate.source.QueueRead;
+import io.argosy.cli.migrate.source.SourceException;
+import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.ImportMessagesRequest;
+import io.argosy.proto.v1.ImportMessagesResponse;
+import io.argosy.proto.v1.ImportRecord;
+import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ShellQuoting;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+
+/**
+ * Imports the delayed messages, retries and dead letters of a cut-over, soonest first. Each request also stores the sort key of its last
+ * message, as the cursor of its queue, so that a resumption repeats none.
+ */
+final class PendingImport {
+
+    /** The number of items that are loaded at a time. */
+    private static final int WINDOW_COUNT = 2048;
+
+    private record Destination(String brokerGroup, String topic, int queueId) {}
+
+    private final Migration migration;
+    private final CutOverRecord record;
+    private final Map<String, List<QueueCopy>> queuesByTopic;
+    private final List<QueueCopy> queues;
+
+    PendingImport(Migration migration, CutOverRecord record, List<TopicCopy> copies) {
+        this.migration = migration;
+        this.record = record;
+        this.queues = TopicCopy.queuesOf(copies);
+        this.queuesByTopic = queues.stream()
+                .collect(Collectors.groupingBy(queue -> queue.part().name()));
+    }
+
+    /** Imports what is missing, and returns the number of all pending messages. */
+    long run() {
+        return Workers.map(record.snapshots().keySet(), broker -> new BrokerImport(broker).run()).stream()
+                .mapToLong(Long::longValue)
+                .sum();
+    }
+
+    /** Returns a sentence for each way in which the brokers have messages that Argosy lacks. It changes nothing. */
+    List<String> problems() {
+        return Workers.map(record.snapshots().keySet(), broker -> new BrokerImport(broker).problems()).stream()
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private final class BrokerImport {
+
+        private final String broker;
+        private final PendingMessages.Scan scan;
+        private final Map<String, List<QueueCopy>> ownQueues = new HashMap<>();
+        private final String brokerGroup;
+        private final List<Map.Entry<Origin, QueueRead.Gap>> gaps = new CopyOnWriteArrayList<>();
+        private final Map<Destination, Cursor> cursors = new ConcurrentHashMap<>();
+
+        BrokerImport(String broker) {
+            this.broker = broker;
+            CutOverRecord.Snapshot snapshot =
+                    Objects.requireNonNull(record.snapshots().get(broker));
+            this.scan = migration
+                    .broker(broker)
+                    .pending(Set.copyOf(record.topics()), Set.copyOf(record.groups()))
+                    .scan(
+                            snapshot.checkpoint(),
+                            snapshot.endsByQueue(),
+                            (queue, gap) -> gaps.add(Map.entry(new Origin(broker, queue), gap)));
+            List<QueueCopy> own = queues.stream()
+                    .filter(queue -> queue.origin().broker().equals(broker))
+                    .toList();
+            own.forEach(queue -> ownQueues
+                    .computeIfAbsent(queue.part().name(), absent -> new ArrayList<>())
+                    .add(queue));
+            this.brokerGroup = (own.isEmpty() ? queues : own).get(0).part().brokerGroup();
+        }
+
+        long run() {
+            List<PendingItem> missing = missingItems();
+            for (int first = 0; first < missing.size(); first += WINDOW_COUNT) {
+                Map<Destination, List<PendingItem>> window =
+                        missing.subList(first, Math.min(missing.size(), first + WINDOW_COUNT)).stream()
+                                .collect(Collectors.groupingBy(this::destinationOf));
+                Workers.forEach(window.entrySet(), items -> store(cursorOf(items.getKey()), items.getValue()));
+            }
+            // An unreadable record may be a pending message, and must not hold back the others.
+            gaps.forEach(gap -> migration
+                    .skips()
+                    .skip(
+                            gap.getKey(),
+                            gap.getValue().offset(),
+                            gap.getValue().detail(),
+                            gap.getValue().raw()));
+            return scan.items().size();
+        }
+
+        List<String> problems() {
+            List<String> problems = new ArrayList<>();
+            int missingCount = missingItems().size();
+            if (missingCount > 0) {
+                problems.add("broker " + broker + " has " + TextFormatting.formatCount(missingCount, "pending message")
+                        + " that Argosy lacks; repeat 'argosy migrate rocketmq cut-over "
+                        + ShellQuoting.quoteLastArgument(record.topics().get(0)) + "'");
+            }
+            for (Map.Entry<Origin, QueueRead.Gap> gap : gaps) {
+                String text = "offset " + gap.getValue().offset() + " of " + gap.getKey()
+                        + " may have a pending message, but " + gap.getValue().detail();
+                // A cut-over is done only if --skip has accepted this.
+                if (record.phase() == Phase.DONE) {
+                    migration.notes().accept("warning: " + text);
+                } else {
+                    problems.add(text);
+                }
+            }
+            for (PendingMessages.UnexpectedArrival arrival : scan.unexpectedArrivals()) {
+                problems.add("message " + arrival.messageId() + " has reached offset " + arrival.offset() + " of "
+                        + new Origin(broker, arrival.queue())
+                        + " after the cut-over, and Argosy lacks it; send it again");
+            }
+            return problems;
+        }
+
+        private List<PendingItem> missingItems() {
+            return scan.items().stream()
+                    .filter(item -> item.sortKey()
+                                    .compareTo(cursorOf(destinationOf(item)).lastKey())
+                            > 0)
+                    .toList();
+        }
+
+        /** Argosy's gRPC consumers have no retry topic, so what POP consumers had left becomes dead letters of their group. */
+        private Destination destinationOf(PendingItem item) {
+            return switch (item.kind()) {
+                case DELAYED, TIMER -> {
+                    List<QueueCopy> candidates = ownQueues.getOrDefault(
+                            item.topic(), Objects.requireNonNull(queuesByTopic.get(item.topic())));
+                    QueueCopy queue = candidates.get(Math.floorMod(item.queueId(), candidates.size()));
+                    yield new Destination(queue.part().brokerGroup(), item.topic(), queue.queueId());
+                }
+                case RETRY -> new Destination(brokerGroup, SystemTopics.retryTopic(item.group()), 0);
+                case POP_UNACKNOWLEDGED, POP_RETRY, DEAD_LETTER ->
+                    new Destination(brokerGroup, SystemTopics.deadLetterTopic(item.group()), 0);
+            };
+        }
+
+        private Cursor cursorOf(Destination destination) {
+            return cursors.computeIfAbsent(
+                    destination,
+                    absent -> new Cursor(
+                            destination, "pending/" + record.id() + "/" + broker + "/" + destination.queueId));
+        }
+
+        private void store(Cursor cursor, List<PendingItem> items) {
+            int done = 0;
+            while (done < items.size()) {
+                List<PendingItem> next = items.subList(done, Math.min(items.size(), done + cursor.loadCount));
+                List<StoredRemotingMessage> loaded;
+                try {
+                    loaded = scan.load(next);
+                } catch (SourceException e) {
+                    if (e.reason() != SourceException.Reason.DAMAGED) {
+                        throw e;
+                    }
+                    if (next.size() == 1) {
+                        skip(cursor, next.get(0), SourceMessage.unusable(ByteString.EMPTY, e.getMessage()));
+                        done++;
+                    }
+                    cursor.loadCount = 1;
+                    continue;
+                }
+                storeLoaded(cursor, next, loaded);
+                done += next.size();
+                cursor.adaptLoadCount(loaded);
+            }
+        }
+
+        private void storeLoaded(Cursor cursor, List<PendingItem> items, List<StoredRemotingMessage> records) {
+            int done = 0;
+            while (done < items.size()) {
+                List<SourceMessage> batch = SourceMessage.firstBatchOf(records.subList(done, records.size()));
+                done += storeFirst(cursor, items.subList(done, items.size()), batch);
+            }
+        }
+
+        /** Stores or skips at least the first message, and returns their number. */
+        private int storeFirst(Cursor cursor, List<PendingItem> items, List<SourceMessage> batch) {
+            List<SourceMessage> usable = batch.stream()
+                    .takeWhile(message -> message.record().isPresent())
+                    .toList();
+            if (usable.isEmpty()) {
+                skip(cursor, items.get(0), batch.get(0));
+                return 1;
+            }
+            var request = ImportMessagesRequest.newBuilder().setCursor(cursor.after(items.get(usable.size() - 1)));
+            for (int i = 0; i < usable.size(); i++) {
+                request.addMessagesBuilder()
+                        .setRecord(usable.get(i).raw())
+                        .setDueMillis(items.get(i).dueMillis())
+                        .setOriginTopic(items.get(i).topic());
+            }
+            TargetTopic topic = cursor.topic();
+            ImportMessagesResponse response =
+                    migration.target().importMessages(topic, cursor.destination.queueId, request);
+            if (!response.hasInvalidIndex()) {
+                cursor.advance(
+                        request.getCursor(),
+                        !response.getConflict() || migration.target().has(topic, request.getCursor()));
+                return usable.size();
+            }
+            if (response.getInvalidIndex() > 0) {
+                return storeFirst(cursor, items, usable.subList(0, response.getInvalidIndex()));
+            }
+            skip(cursor, items.get(0), SourceMessage.unusable(usable.get(0).raw(), response.getInvalidReason()));
+            return 1;
+        }
+
+        private void skip(Cursor cursor, PendingItem item, SourceMessage message) {
+            migration
+                    .skips()
+                    .skip(new Origin(broker, item.storedIn()), item.storedOffset(), message.problem(), message.raw());
+            ImportRecord next = cursor.after(item);
+            cursor.advance(next, migration.target().store(cursor.topic(), next));
+        }
+    }
+
+    /** How far one broker's items for one queue are imported. One thread at a time uses it. */
+    private final class Cursor {
+
+        /** The size of the messages that are loaded at a time, which bounds the memory. */
+        private static final int LOAD_BYTES = 2 << 20;
+
+        final Destination destination;
+        int loadCount = 8;
+
+        private Optional<TargetTopic> topic;
+        private ImportRecord stored;
+
+        Cursor(Destination destination, String key) {
+            this.destination = destination;
+            this.topic = migration.target().find(destination.brokerGroup, destination.topic);
+            this.stored = topic.map(found -> found.record(key))
+                    .orElseGet(() -> ImportRecord.newBuilder().setKey(key).build());
+        }
+
+        /** Returns an empty string before the first item. */
+        String lastKey() {
+            return stored.getValue().toStringUtf8();
+        }
+
+        /** Creates a missing retry topic or dead-letter queue. */
+        TargetTopic topic() {
+            if (topic.isEmpty()) {
+                var request = CreateTopicRequest.newBuilder()
+                        .setName(destination.topic)
+                        .setQueueCount(1);
+                topic = Optional.of(migration.target().create(destination.brokerGroup, request.build()));
+            }
+            return topic.get();
+        }
+
+        ImportRecord after(PendingItem item) {
+            return stored.toBuilder()
+                    .setValue(ByteString.copyFromUtf8(item.sortKey()))
+                    .build();
+        }
+
+        void advance(ImportRecord written, boolean isStored) {
+            if (!isStored) {
+                throw CommandFailure.failed("another process is importing the pending messages of " + topic());
+            }
+            stored = written.toBuilder().setVersion(written.getVersion() + 1).build();
+        }
+
+        void adaptLoadCount(List<StoredRemotingMessage> loaded) {
+            int largest = loaded.stream()
+                    .mapToInt(message -> message.raw().size())
+                    .max()
+                    .orElse(1);
+            loadCount =
+                    Math.max(1, Math.min(Math.min(4 * loadCount, SourceMessage.BATCH_COUNT_MAX), LOAD_BYTES / largest));
+        }
+    }
+}

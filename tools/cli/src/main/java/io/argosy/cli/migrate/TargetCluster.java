@@ -1,0 +1,185 @@
+package io.argosy.cli.migrate;
+
+import com.google.protobuf.Message;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ChangeImportRequest;
+import io.argosy.proto.v1.ChangeImportResponse;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeImportsRequest;
+import io.argosy.proto.v1.ImportConsumerOffsets;
+import io.argosy.proto.v1.ImportMessagesRequest;
+import io.argosy.proto.v1.ImportMessagesResponse;
+import io.argosy.proto.v1.ImportRecord;
+import io.argosy.proto.v1.ImportStartOffset;
+import io.argosy.proto.v1.ReadImportedRequest;
+import io.argosy.proto.v1.ReadImportedResponse;
+import io.argosy.proto.v1.TruncateTopicRequest;
+import io.argosy.proto.v1.TruncateTopicRequest.QueueStart;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** The requests of a migration to Argosy. Each is safe to repeat, and is retried through a change of leader. Thread-safe. */
+final class TargetCluster {
+
+    private final AdminClient admin;
+    private volatile Map<String, Group> groups = Map.of();
+
+    TargetCluster(AdminClient admin) {
+        this.admin = admin;
+    }
+
+    /** Looks up the broker groups and their leaders, and returns their names. */
+    Set<String> brokerGroups() {
+        Map<String, Group> found = new TreeMap<>();
+        admin.groups().forEach(group -> found.put(group.name(), group));
+        groups = found;
+        return found.keySet();
+    }
+
+    /** Returns all topics that take part in a migration. */
+    MigrationState state() {
+        return new MigrationState(describe(List.of()));
+    }
+
+    /** Returns the parts of the named topics, whether they are imported or not, by broker group. */
+    List<TargetTopic> describe(Collection<String> names) {
+        return Workers.map(brokerGroups(), group -> describe(group, names)).stream()
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    Optional<TargetTopic> find(String brokerGroup, String name) {
+        return describe(brokerGroup, List.of(name)).stream().findFirst();
+    }
+
+    private List<TargetTopic> describe(String brokerGroup, Collection<String> names) {
+        var request = DescribeImportsRequest.newBuilder().addAllNames(names).build();
+        return call(brokerGroup, stub -> stub.describeImports(request)).getTopicsList().stream()
+                .map(topic -> new TargetTopic(brokerGroup, topic))
+                .toList();
+    }
+
+    /** Creates the topic unless the broker group has it. */
+    TargetTopic create(String brokerGroup, CreateTopicRequest topic) {
+        return find(brokerGroup, topic.getName()).orElseGet(() -> {
+            CommandFailure.emptyOnFailure(
+                    failure -> failure.code().equals(Optional.of(AdminCode.ADMIN_CODE_ALREADY_EXISTS)),
+                    () -> call(brokerGroup, stub -> stub.createTopic(topic)));
+            return find(brokerGroup, topic.getName())
+                    .orElseThrow(() -> CommandFailure.failed("topic " + topic.getName() + " was deleted meanwhile"));
+        });
+    }
+
+    void addQueues(TargetTopic topic, int queueCount) {
+        var request = AlterTopicRequest.newBuilder()
+                .setName(topic.name())
+                .setQueueCount(queueCount)
+                .build();
+        call(topic.brokerGroup(), stub -> stub.alterTopic(request));
+    }
+
+    void delete(TargetTopic topic) {
+        var request = DeleteTopicRequest.newBuilder()
+                .setName(topic.name())
+                .setTopicId(topic.info().getTopicId())
+                .setForGood(true)
+                .build();
+        CommandFailure.emptyIfNotFound(() -> call(topic.brokerGroup(), stub -> stub.deleteTopic(request)));
+    }
+
+    /** Returns false if the topic has had messages, or has another number of queues. */
+    boolean begin(TargetTopic topic, int queueCount) {
+        return !change(topic, ChangeImportRequest.newBuilder().setBeginWithQueues(queueCount))
+                .getConflict();
+    }
+
+    void open(TargetTopic topic) {
+        change(topic, ChangeImportRequest.newBuilder().setOpen(true));
+    }
+
+    /** Deletes the messages below the offset, which can be beyond the queue's end. Returns false if the queue ends elsewhere. */
+    boolean startAt(TargetTopic topic, int queueId, long endOffset, long offset) {
+        if (offset <= endOffset) {
+            var request = TruncateTopicRequest.newBuilder()
+                    .setName(topic.name())
+                    .setTopicId(topic.info().getTopicId())
+                    .addQueues(QueueStart.newBuilder().setQueueId(queueId).setOffset(offset))
+                    .build();
+            call(topic.brokerGroup(), stub -> stub.truncateTopic(request));
+            return true;
+        }
+        var start = ImportStartOffset.newBuilder()
+                .setQueueId(queueId)
+                .setExpectedEndOffset(endOffset)
+                .setOffset(offset);
+        return !change(topic, ChangeImportRequest.newBuilder().setStartOffset(start))
+                .getConflict();
+    }
+
+    /** Returns false if another process has replaced the record since it had the given version. */
+    boolean store(TargetTopic topic, ImportRecord record) {
+        return !change(topic, ChangeImportRequest.newBuilder().setRecord(record))
+                        .getConflict()
+                || has(topic, record);
+    }
+
+    /** Returns whether a write has succeeded, as that of an attempt whose response was lost. */
+    boolean has(TargetTopic topic, ImportRecord written) {
+        ImportRecord expected =
+                written.toBuilder().setVersion(written.getVersion() + 1).build();
+        return find(topic.brokerGroup(), topic.name())
+                .filter(now -> now.record(written.getKey()).equals(expected))
+                .isPresent();
+    }
+
+    /** Returns the offsets that are stored afterwards, by queue ID. */
+    Map<Integer, Long> setConsumerOffsets(TargetTopic topic, String group, Map<Integer, Long> offsets) {
+        var request = ImportConsumerOffsets.newBuilder().setGroup(group).putAllOffsets(offsets);
+        return change(topic, ChangeImportRequest.newBuilder().setConsumerOffsets(request))
+                .getConsumerOffsetsMap();
+    }
+
+    private ChangeImportResponse change(TargetTopic topic, ChangeImportRequest.Builder step) {
+        ChangeImportRequest request =
+                step.setName(topic.name()).setTopicId(topic.info().getTopicId()).build();
+        return call(topic.brokerGroup(), stub -> stub.changeImport(request));
+    }
+
+    ImportMessagesResponse importMessages(TargetTopic topic, int queueId, ImportMessagesRequest.Builder messages) {
+        ImportMessagesRequest request = messages.setName(topic.name())
+                .setTopicId(topic.info().getTopicId())
+                .setQueueId(queueId)
+                .build();
+        return call(topic.brokerGroup(), stub -> stub.importMessages(request));
+    }
+
+    ReadImportedResponse read(TargetTopic topic, int queueId, long offset, int countMax) {
+        var request = ReadImportedRequest.newBuilder()
+                .setName(topic.name())
+                .setTopicId(topic.info().getTopicId())
+                .setQueueId(queueId)
+                .setOffset(offset)
+                .setCountMax(countMax)
+                .build();
+        return call(topic.brokerGroup(), stub -> stub.readImported(request));
+    }
+
+    private <R extends Message> R call(String brokerGroup, Function<AdminBlockingStub, R> request) {
+        Group known = groups.get(brokerGroup);
+        Group group = known == null ? admin.group(brokerGroup) : known;
+        return admin.withRetries(
+                () -> admin.requestOnce(group, request),
+                failure -> failure.isRetryable() || failure.isOutcomeUnknown());
+    }
+}

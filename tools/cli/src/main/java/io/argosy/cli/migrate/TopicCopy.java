@@ -1,0 +1,39 @@
+package io.argosy.cli.migrate;
+
+import io.argosy.cli.migrate.BrokerMapping.Segment;
+import io.argosy.cli.migrate.CopyProgress.Position;
+import io.argosy.cli.migrate.QueueCopy.Origin;
+import io.argosy.cli.migrate.source.SourceQueue;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+/** A topic whose import has begun in all its broker groups. The parts are in the order of the layout. */
+record TopicCopy(String name, CopyLayout layout, List<TargetTopic> parts) {
+
+    List<QueueCopy> queues() {
+        List<QueueCopy> queues = new ArrayList<>();
+        for (int i = 0; i < parts.size(); i++) {
+            TargetTopic part = parts.get(i);
+            Map<Integer, Position> progress = CopyProgress.of(part).queues();
+            int queueId = 0;
+            for (Segment segment : layout.parts().get(i).segments()) {
+                for (int sourceId = 0; sourceId < segment.queueCount(); sourceId++) {
+                    queues.add(new QueueCopy(
+                            new Origin(segment.broker(), new SourceQueue(name, sourceId)),
+                            part,
+                            queueId,
+                            progress.getOrDefault(queueId, Position.START),
+                            layout.beginMillis()));
+                    queueId++;
+                }
+            }
+        }
+        return queues;
+    }
+
+    static List<QueueCopy> queuesOf(Collection<TopicCopy> topics) {
+        return topics.stream().flatMap(topic -> topic.queues().stream()).toList();
+    }
+}

@@ -1,0 +1,106 @@
+package io.argosy.cli.migrate;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.migrate.source.QueueRead;
+import io.argosy.server.remoting.StoredRemotingMessage;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The result of comparing everything that both clusters still have of some topics.
+ *
+ * @param problems a sentence for each difference; empty if Argosy has every message
+ */
+record Verification(long comparedCount, long skippedCount, List<String> problems) {
+
+    /** Reads all messages again. After a cut-over, it also checks that the pending messages and all later arrivals were imported. */
+    static Verification run(Migration migration, MigrationState state, List<TopicCopy> copies) {
+        List<CutOverRecord> cutOvers = copies.stream()
+                .flatMap(copy -> state.cutOverOf(copy.name()).stream())
+                .distinct()
+                .map(StoredCutOver::record)
+                .filter(record -> record.phase().isPastPointOfNoReturn())
+                .toList();
+        List<Verification> results =
+                new ArrayList<>(Workers.map(TopicCopy.queuesOf(copies), queue -> ofQueue(migration, queue)));
+        for (CutOverRecord record : cutOvers) {
+            List<String> problems =
+                    new ArrayList<>(new PendingImport(migration, record, state.copiesOf(record.topics())).problems());
+            problems.addAll(unsealedTopics(migration, record));
+            results.add(new Verification(0, 0, problems));
+        }
+        return new Verification(
+                results.stream().mapToLong(Verification::comparedCount).sum(),
+                results.stream().mapToLong(Verification::skippedCount).sum(),
+                results.stream().flatMap(result -> result.problems.stream()).toList());
+    }
+
+    private static List<String> unsealedTopics(Migration migration, CutOverRecord record) {
+        SourceTopics source = SourceTopics.of(migration.source());
+        List<String> problems = new ArrayList<>();
+        for (String topic : record.topics()) {
+            source.settingsOf(topic).forEach((broker, settings) -> {
+                if (!settings.isSealed()) {
+                    problems.add("topic " + topic + " is not sealed on broker " + broker
+                            + ", so producers can still send to RocketMQ");
+                }
+            });
+        }
+        return problems;
+    }
+
+    /** An open topic has its own messages beyond the verified offset. */
+    private static Verification ofQueue(Migration migration, QueueCopy queue) {
+        var comparison = new CopyComparison(migration.target(), queue);
+        long end = queue.part().state().getOpened() ? queue.verifiedOffset() : queue.endOffset();
+        List<String> problems = new ArrayList<>();
+        Optional<CommandFailure> failure = CopyRound.failureOf(() -> {
+            long offset = queue.startOffset();
+            while (offset < end) {
+                offset = compareNext(migration, queue, comparison, offset, end);
+            }
+        });
+        if (failure.isPresent() && failure.get().exitCode() != CliExitCodes.FAILED) {
+            throw failure.get();
+        }
+        failure.ifPresent(found -> problems.add(found.getMessage()));
+        if (end == queue.verifiedOffset()
+                && comparison.skippedCount() > queue.progress().skipped()) {
+            problems.add("the copy of " + queue.origin() + " has lost "
+                    + TextFormatting.formatCount(
+                            comparison.skippedCount() - queue.progress().skipped(), "message"));
+        }
+        return new Verification(comparison.comparedCount(), comparison.skippedCount(), problems);
+    }
+
+    /** Returns the offset after the compared messages. */
+    private static long compareNext(
+            Migration migration, QueueCopy queue, CopyComparison comparison, long offset, long end) {
+        int count = (int) Math.min(SourceMessage.BATCH_COUNT_MAX, end - offset);
+        QueueRead read = migration.read(queue.origin(), offset, count);
+        long next = offset;
+        List<StoredRemotingMessage> rest = read.messages();
+        while (!rest.isEmpty()) {
+            List<SourceMessage> batch = SourceMessage.firstBatchOf(rest);
+            comparison.compare(next, batch);
+            next += batch.size();
+            rest = rest.subList(batch.size(), rest.size());
+        }
+        if (next > offset) {
+            return next;
+        }
+        QueueRead.Gap gap = read.gap()
+                .orElseThrow(() -> CommandFailure.failed(
+                        queue.origin() + " ends at offset " + read.end() + ", but its copy goes on to " + end));
+        if (gap.kind() == QueueRead.Gap.Kind.DELETED) {
+            return gap.nextOffset();
+        }
+        int unreadable = (int) Math.min(count, gap.nextOffset() - offset);
+        comparison.compare(offset, Collections.nCopies(unreadable, SourceMessage.unusable(gap.raw(), gap.detail())));
+        return offset + unreadable;
+    }
+}

@@ -1,0 +1,410 @@
+package io.argosy.cli.migrate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.argosy.cli.migrate.CutOverRecord.Phase;
+import io.argosy.cli.migrate.source.PendingItem;
+import io.argosy.cli.migrate.source.PendingMessages;
+import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceException;
+import io.argosy.cli.migrate.source.SourceQueue;
+import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.proto.v1.ImportMessagesRequest;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.server.remoting.StoredRemotingMessageBuilder;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The cut-over, its rollback, and the proof. */
+final class CutOverTest extends MigrationFixture {
+
+    /** Stands for the end of the process: no code of the migration handles it. */
+    private static final class Killed extends Error {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** Leaves two messages to copy, and gives the consumer group two unread messages on each broker. */
+    private void followATopicWithPendingMessages() {
+        a().create(topic, 2).create(SystemTopics.retryTopic(group), 1).send(topic, 1, 3);
+        b().create(topic, 1).send(topic, 0, 3);
+        follow();
+        a().send(topic, 1, 1);
+        b().send(topic, 0, 1);
+        a().commit(group, topic, 1, 2);
+        b().commit(group, topic, 0, 2);
+        long nowMillis = site.clock().millis();
+        for (int i = 0; i < 10; i++) {
+            a().addPending(PendingItem.Kind.DELAYED, nowMillis - 100 + i, topic, 0, "", "due-" + i);
+        }
+        b().addPending(PendingItem.Kind.RETRY, nowMillis, topic, -1, group, "retry");
+        b().addPending(PendingItem.Kind.DEAD_LETTER, nowMillis, topic, -1, group, "dead");
+    }
+
+    private void assertIsMigrated() {
+        assertThat(status().state()).isEqualTo("open");
+        assertThat(a().topics.values()).allMatch(SourceTopic::isSealed);
+        assertThat(b().topics.values()).allMatch(SourceTopic::isSealed);
+        awaitEndOffset(topic, "g1", 0, 10);
+        awaitEndOffset(SystemTopics.retryTopic(group), "g2", 0, 1);
+        awaitEndOffset(SystemTopics.deadLetterTopic(group), "g2", 0, 1);
+        assertThat(verify()).isEqualTo(new Verification(8, 0, List.of()));
+        assertThat(site.run("timer list -o json", topic).out()).doesNotContain("pending-");
+    }
+
+    private void assertSourceIsOpen() {
+        assertThat(a().topics.get(topic)).isEqualTo(SourceTopic.of(topic, 2));
+        assertThat(b().topics.get(topic)).isEqualTo(SourceTopic.of(topic, 1));
+        assertThat(a().topics.values()).noneMatch(SourceTopic::isSealed);
+    }
+
+    /** Runs the action before the first request of that name. */
+    private void before(String request, Runnable action) {
+        var isDone = new AtomicBoolean();
+        source.beforeRequest = name -> {
+            if (name.equals(request) && isDone.compareAndSet(false, true)) {
+                action.run();
+            }
+        };
+    }
+
+    @Test
+    void consumerGroupContinuesAndGetsItsPendingMessagesOnce() throws IOException {
+        followATopicWithPendingMessages();
+        long laterMillis = site.clock().millis() + Duration.ofDays(30).toMillis();
+        b().addPending(PendingItem.Kind.TIMER, laterMillis, topic, 0, "", "later");
+
+        assertThat(cutOver().pendingCount()).isEqualTo(13);
+        cutOver();
+
+        awaitEndOffset(topic, "g1", 0, 10);
+        assertThat(bodies(topic, "g1", 0))
+                .isEqualTo(IntStream.range(0, 10).mapToObj(i -> "due-" + i).toList());
+        assertThat(site.run("consume --count 14 --group", group, topic)
+                        .assertSucceeded()
+                        .out())
+                .contains("a-1-2", "a-1-3", "b-0-2", "b-0-3", "due-9")
+                .doesNotContain("a-1-1", "b-0-1");
+        assertThat(site.run("timer list -o json", topic).items()).hasSize(1);
+        awaitEndOffset(SystemTopics.retryTopic(group), "g2", 0, 1);
+        assertThat(bodies(SystemTopics.retryTopic(group), "g2", 0)).containsExactly("retry");
+        awaitEndOffset(SystemTopics.deadLetterTopic(group), "g2", 0, 1);
+        site.run("dlq list", group).assertOutContains(topic);
+        site.run("dlq redrive --only-this-group", group).assertSucceeded();
+        site.run("consume --count 1 --group", group, topic).assertOutContains("dead");
+        assertThatThrownBy(this::abandon).hasMessageContaining("cannot be abandoned");
+    }
+
+    /** The ordinary run kills the process before the second request of each kind, and the long run before every request. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void killedCutOverIsResumedOrAbandoned(boolean abandons) {
+        followATopicWithPendingMessages();
+        List<String> requests = new CopyOnWriteArrayList<>();
+        source.beforeRequest = requests::add;
+        cutOver();
+        int firstSeal = requests.indexOf("seal");
+        List<String> fromSeal = List.copyOf(requests.subList(firstSeal, requests.size()));
+        for (int i = 0; i < fromSeal.size(); i++) {
+            boolean isSecondOfItsKind = Collections.frequency(fromSeal.subList(0, i), fromSeal.get(i)) == 1;
+            if (LongRun.ENABLED || isSecondOfItsKind) {
+                startOver();
+                killBeforeRequest(firstSeal + i, abandons);
+            }
+        }
+    }
+
+    private void killBeforeRequest(int number, boolean abandons) {
+        followATopicWithPendingMessages();
+        var count = new AtomicInteger();
+        source.beforeRequest = name -> {
+            if (count.getAndIncrement() >= number) {
+                throw new Killed();
+            }
+        };
+        assertThatThrownBy(this::cutOver).isInstanceOf(Killed.class);
+        source.beforeRequest = name -> {};
+
+        if (abandons && !target.state().isSwitched(topic)) {
+            abandon();
+            assertSourceIsOpen();
+            assertThat(target.describe(List.of(topic))).isEmpty();
+        } else {
+            cutOver();
+            assertIsMigrated();
+        }
+    }
+
+    @Test
+    void cutOverThatHasOpenedOneBrokerGroupOpensTheOther() {
+        followATopicWithPendingMessages();
+        before("replicasWithout", () -> {
+            throw new Killed();
+        });
+        assertThatThrownBy(this::cutOver).isInstanceOf(Killed.class);
+        StoredCutOver stored = target.state().cutOverOf(topic).orElseThrow();
+        stored.write(target, stored.record().withPhase(Phase.OPENING));
+        target.open(part("g2"));
+
+        assertThatThrownBy(this::abandon).hasMessageContaining("cannot be abandoned");
+        assertThat(verify().problems()).anyMatch(problem -> problem.contains("10 pending messages that Argosy lacks"));
+        cutOver();
+
+        assertIsMigrated();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"seal", "checkpoint", "replicasWithout"})
+    void failureBeforeThePointOfNoReturnUnsealsTheSource(String request) {
+        followATopicWithPendingMessages();
+        before(request, () -> {
+            throw new SourceException(SourceException.Reason.PERMISSION, "the user may not");
+        });
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("the user may not", "RocketMQ is unsealed");
+
+        assertSourceIsOpen();
+        assertThat(status().state()).isEqualTo("copying");
+        cutOver();
+        assertIsMigrated();
+    }
+
+    @Test
+    void failedRollbackNamesTheCommandThatUnseals() {
+        followATopicWithPendingMessages();
+        source.beforeRequest = request -> {
+            if (request.equals("checkpoint") || request.equals("unseal")) {
+                throw new SourceException(SourceException.Reason.UNREACHABLE, "no master");
+            }
+        };
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContaining("'argosy migrate rocketmq abandon --keep-copies " + topic + "'");
+
+        assertThat(status().state()).isEqualTo("sealed");
+    }
+
+    @Test
+    void abandonStopsARunningCutOver() {
+        followATopicWithPendingMessages();
+        before(
+                "replicasWithout",
+                () -> new Rollback(migration())
+                        .cancel(target.state().cutOverOf(topic).orElseThrow()));
+        source.beforeRequest = source.beforeRequest.andThen(request -> {
+            // The proof would otherwise notice that the seal is gone.
+            if (request.equals("replicasWithout")
+                    && target.state().cutOverOf(topic).isEmpty()) {
+                new SourceSeal(
+                                migration(),
+                                StoredCutOver.at(part("g1")).orElseThrow().record())
+                        .seal();
+            }
+        });
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("another process has taken over");
+
+        assertThat(part("g1").info().getImporting()).isTrue();
+    }
+
+    @Test
+    void corruptedCopyFailsTheProof() {
+        followATopicWithPendingMessages();
+        ByteString original = Objects.requireNonNull(b().queue(topic, 0).records.get(3L));
+        var corrupted = new StoredRemotingMessageBuilder(topic, 0, 3)
+                .id("b-0-3")
+                .body("b-0-4")
+                .storeMillis(StoredRemotingMessage.decode(original.asReadOnlyByteBuffer())
+                        .storeMillis());
+        var request = ImportMessagesRequest.newBuilder().setFirstOffset(3);
+        request.addMessagesBuilder().setRecord(corrupted.encode());
+        target.importMessages(part("g2"), 0, request);
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("offset 3 of queue 0", "broker b", "differs in its body");
+
+        assertSourceIsOpen();
+        assertThat(verify().problems()).singleElement().asString().contains("differs in its body");
+    }
+
+    @Test
+    void truncatedOrGrownCopyFailsTheProof() {
+        followATopicWithPendingMessages();
+        site.run("topic truncate --yes --before 1 --broker-group g2", topic).assertSucceeded();
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("has the offsets 0 to 4, but its copy has 1 to 4", "is unsealed");
+        assertSourceIsOpen();
+
+        target.addQueues(part("g2"), 2);
+        assertThatThrownBy(this::cutOver).hasMessageContaining("{g1=2, g2=2} in Argosy instead of {g1=2, g2=1}");
+    }
+
+    @Test
+    void sendThatPassesTheSealIsCopiedButADueMessageIsNot() {
+        followATopicWithPendingMessages();
+        before("replicasWithout", () -> b().send(topic, 0, 1));
+        var hasArrived = new AtomicBoolean();
+        source.beforeRequest = source.beforeRequest.andThen(request -> {
+            boolean isRepeated = notes.stream().anyMatch(note -> note.contains("repeated"));
+            if (request.equals("replicasWithout") && isRepeated && hasArrived.compareAndSet(false, true)) {
+                b().send(topic, 0, message -> message.property("REAL_TOPIC", topic));
+            }
+        });
+
+        cutOver();
+
+        assertThat(hasArrived).isTrue();
+        assertThat(bodies(topic, "g2", 0)).hasSize(5).endsWith("b-0-4");
+    }
+
+    @Test
+    void newMasterIsSealedAgainAndItsOlderOffsetsAreNotUsed() {
+        followATopicWithPendingMessages();
+        before("checkpoint", () -> {
+            b().create(topic, 1).masterEpoch.incrementAndGet();
+            b().commit(group, topic, 0, 0);
+        });
+
+        cutOver();
+
+        assertIsMigrated();
+        assertThat(notes).anyMatch(note -> note.contains("has fallen from 2 to 0"));
+        assertThat(site.run("consume --count 14 --group", group, topic).out())
+                .contains("b-0-2")
+                .doesNotContain("b-0-1");
+    }
+
+    @Test
+    void openTransactionIsListedAfterTheTimeout() {
+        followATopicWithPendingMessages();
+        a().openTransactions.add(new PendingMessages.OpenTransaction(topic, "checkout", "half-1", 1));
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("half-1 of producer group checkout", "RocketMQ is unsealed");
+
+        assertSourceIsOpen();
+    }
+
+    @Test
+    void runningConsumerStopsTheCutOverBeforeTheSeal() {
+        followATopicWithPendingMessages();
+        b().consumers
+                .put("cache", List.of(new SourceBroker.Consumer("c1", "192.0.2.7:4711", Set.of(topic), false, true)));
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("consumer group cache", "192.0.2.7:4711");
+
+        assertThat(a().writeCount).hasValue(0);
+    }
+
+    @Test
+    void cutOverMovesEveryTopicOfItsConsumerGroups() {
+        followATopicWithPendingMessages();
+        String second = topic + "-second";
+        String third = topic + "-third";
+        String unrelated = topic + "-unrelated";
+        b().create(second, 1).create(third, 1).create(unrelated, 1);
+        b().commit(group, second, 0, 0);
+        b().commit("audit", second, 0, 0);
+        b().commit("audit", third, 0, 0);
+        b().commit("stale", third, 0, 0);
+        b().commit("stale", unrelated, 0, 0);
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("also reads topic " + second, "follow", "--ignore-group");
+        follow();
+        CutOverRecord record = cutOver("stale").record();
+
+        assertThat(record.topics()).containsExactly(topic, second, third);
+        assertThat(record.groups()).containsExactly("audit", group);
+        assertThat(b().topics.get(unrelated)).isEqualTo(SourceTopic.of(unrelated, 1));
+    }
+
+    @Test
+    void retentionMustKeepUnreadMessagesForADay() {
+        a().create(topic, 1)
+                .send(
+                        topic,
+                        0,
+                        message -> message.storeMillis(
+                                site.clock().millis() - Duration.ofHours(130).toMillis()));
+        a().commit(group, topic, 0, 0);
+        follow();
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("'argosy topic alter " + topic + " --retention 7d'");
+        site.run("topic alter --retention 7d", topic).assertSucceeded();
+        cutOver();
+
+        assertThat(bodies(topic, "g1", 0)).containsExactly("a-0-0");
+    }
+
+    @Test
+    void fifoTopicMustBeDrained() {
+        a().topics
+                .put(
+                        topic,
+                        new SourceTopic(
+                                topic,
+                                SourceTopic.Kind.USER,
+                                1,
+                                1,
+                                6,
+                                "SINGLE_TAG",
+                                0,
+                                false,
+                                Map.of("message.type", "FIFO")));
+        a().send(topic, 0, message -> message.property(RemotingProperties.ORDER_KEY, "order-1"));
+        a().commit(group, topic, 0, 0);
+        follow();
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("only if it is drained");
+        a().commit(group, topic, 0, 1);
+        cutOver();
+
+        assertThat(part("g1").info().getType()).isEqualTo(TopicType.TOPIC_TYPE_FIFO);
+    }
+
+    @Test
+    void invalidPendingMessageStopsTheImportUntilItIsSkipped() {
+        followATopicWithPendingMessages();
+        a().addPending(PendingItem.Kind.DELAYED, site.clock().millis(), topic, 0, "", "");
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("the body is empty", "--skip FILE", "point of no return");
+        skips = SkipPolicy.savingTo(directory.resolve(topic + ".jsonl"));
+        cutOver();
+
+        assertThat(skips.count()).isOne();
+        assertIsMigrated();
+    }
+
+    @Test
+    void verifyReportsWhatHasReachedRocketMqAfterTheCutOver() {
+        followATopicWithPendingMessages();
+        cutOver();
+        b().create(topic, 1)
+                .unexpectedArrivals
+                .add(new PendingMessages.UnexpectedArrival(new SourceQueue(topic, 0), 4, "late"));
+
+        assertThat(verify().problems())
+                .satisfiesExactly(
+                        problem -> assertThat(problem).contains("message late has reached offset 4"),
+                        problem -> assertThat(problem).contains("is not sealed on broker b"));
+    }
+}

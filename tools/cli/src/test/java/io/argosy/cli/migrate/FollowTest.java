@@ -1,0 +1,270 @@
+package io.argosy.cli.migrate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.argosy.cli.backup.Site;
+import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.client.ReceivedMessage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import java.util.zip.DeflaterOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The copy before a cut-over. */
+final class FollowTest extends MigrationFixture {
+
+    private static final long HIGH_OFFSET = 5_000_000_000L;
+
+    @Test
+    void messagesKeepTheirQueuesOffsetsIdsAndStoreTimes() throws IOException {
+        long storeMillis = site.clock().millis() - Duration.ofDays(2).toMillis();
+        a().create(topic, 2).startAt(topic, 0, HIGH_OFFSET);
+        a().startAt(topic, 1, 77);
+        a().send(
+                        topic,
+                        0,
+                        message -> message.storeMillis(storeMillis)
+                                .property("KEYS", " order-7  customer-1 ")
+                                .property("TAGS", "paid")
+                                .property("TIMER_ID", "mine")
+                                .property("DELAY", "18")
+                                .property("REAL_TOPIC", topic));
+        // RocketMQ's times can fall, its IDs can repeat, and version 4 has messages without one.
+        a().send(topic, 0, message -> message.storeMillis(storeMillis - 53).id("a-0-" + HIGH_OFFSET));
+        a().send(
+                        topic,
+                        0,
+                        message -> message.storeMillis(storeMillis + 9).id("").commitLogOffset(0xABC));
+        b().create(topic, 1).send(topic, 0, 1500);
+
+        follow();
+        assertThat(a().writeCount.get() + b().writeCount.get()).isZero();
+        assertThat(status()).returns(1503L, TopicStatus::copied).returns("copying", TopicStatus::state);
+        cutOver();
+
+        List<ReceivedMessage> messages = read(topic, "g1", 0);
+        assertThat(messages)
+                .map(ReceivedMessage::queueOffset)
+                .containsExactly(HIGH_OFFSET, HIGH_OFFSET + 1, HIGH_OFFSET + 2);
+        assertThat(messages)
+                .map(message -> message.storedAt().toEpochMilli())
+                .containsExactly(storeMillis, storeMillis, storeMillis + 9);
+        assertThat(messages.get(0).keys()).containsExactly("order-7", "customer-1");
+        assertThat(messages.get(0).properties()).containsOnlyKeys("TIMER_ID");
+        assertThat(messages.get(1).messageId())
+                .isEqualTo(messages.get(0).messageId())
+                .isEqualTo("a-0-" + HIGH_OFFSET);
+        assertThat(messages.get(2).messageId()).endsWith("0000000000000ABC");
+        assertThat(bodies(topic, "g2", 0)).hasSize(1500).endsWith("b-0-1499");
+        assertThat(part("g1").state().getStartOffsetsList()).containsExactly(HIGH_OFFSET, 77L);
+        assertThat(part("g1").state().getEndOffsetsList()).containsExactly(HIGH_OFFSET + 3, 77L);
+        site.run(
+                        "message query -o json --key order-7 --to",
+                        Instant.ofEpochMilli(storeMillis + 1).toString(),
+                        topic)
+                .assertOutContains("a-0-" + HIGH_OFFSET);
+        assertThat(verify()).isEqualTo(new Verification(1503, 0, List.of()));
+    }
+
+    @Test
+    void copyIsClosedToClientsWhateverItsSettingsSay() {
+        a().create(topic, 1).send(topic, 0, 1);
+        follow();
+
+        site.run("topic alter --permission read-write", topic).assertSucceeded();
+
+        assertThat(site.run("produce --timeout 1s -m early", topic).exitCode()).isNotZero();
+        assertThat(site.run("consume --timeout 1s --idle 1s --count 1", topic).out())
+                .isEmpty();
+        site.run("topic describe", topic).assertErrContains("being copied from RocketMQ");
+        assertThat(part("g1").state().getEndOffsets(0)).isOne();
+    }
+
+    @Test
+    void mergedBrokersKeepTheOrderOfTheirQueues() {
+        mapping = BrokerMapping.of("a,b=g2");
+        a().create(topic, 2).send(topic, 1, 1);
+        b().create(topic, 3).send(topic, 1, 1);
+        site.run("topic create --queues 4 --broker-group g2 --retention 30d", topic)
+                .assertSucceeded();
+
+        follow();
+        cutOver();
+
+        assertThat(part("g2").info().getRetentionMillis())
+                .isEqualTo(Duration.ofDays(30).toMillis());
+        assertThat(part("g2").state().getEndOffsetsList()).containsExactly(0L, 1L, 0L, 1L, 0L);
+        assertThat(bodies(topic, "g2", 3)).containsExactly("b-1-0");
+    }
+
+    @Test
+    void mappingThatWouldMoveKeysIsRejectedBeforeAnythingIsCreated() {
+        mapping = BrokerMapping.of("a=g2", "b=g1");
+        a().create("a-" + topic, 1).create(topic, 1);
+        b().create(topic, 1);
+
+        assertThatThrownBy(this::follow).hasMessageContainingAll("keys of topic " + topic, "--map");
+
+        assertThat(target.describe(List.of(topic, "a-" + topic))).isEmpty();
+    }
+
+    @Test
+    void topicWithMessagesOfItsOwnIsNeitherTakenOverNorDeleted() {
+        a().create(topic, 1).send(topic, 0, 1);
+        site.run("topic create --queues 1 --broker-group g1", topic).assertSucceeded();
+        site.run("produce -m own", topic).assertSucceeded();
+
+        assertThatThrownBy(this::follow).hasMessageContaining("is in use");
+        assertThatThrownBy(this::abandon).hasMessageContaining("has no copy");
+
+        assertThat(bodies(topic, "g1", 0)).containsExactly("own");
+    }
+
+    @Test
+    void unequalQueueCountsAreReportedAndOtherTopicsAreCopied() {
+        String unequal = topic + "-unequal";
+        a().create(topic, 1)
+                .topics
+                .put(
+                        unequal,
+                        new SourceTopic(unequal, SourceTopic.Kind.USER, 4, 8, 6, "SINGLE_TAG", 0, false, Map.of()));
+
+        follow();
+
+        assertThat(notes).anyMatch(note -> note.contains(unequal + " stays in RocketMQ: it has 4 read queues"));
+        assertThat(target.state().copyOf(topic)).isPresent();
+        assertThatThrownBy(() -> follower(unequal).catchUp()).hasMessageContaining("8 write queues");
+    }
+
+    @Test
+    void largeAndCompressedBodiesArrive() throws IOException {
+        byte[] large = new byte[4 << 20];
+        new Random(1).nextBytes(large);
+        byte[] compressed = deflate(new byte[3 << 20]);
+        a().create(topic, 1).send(topic, 0, message -> message.body(large));
+        for (int i = 0; i < 3; i++) {
+            a().send(topic, 0, message -> message.body(compressed).systemFlag(1));
+        }
+
+        follow();
+
+        assertThat(verify()).isEqualTo(new Verification(4, 0, List.of()));
+        abandon();
+    }
+
+    private static byte[] deflate(byte[] body) throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(bytes)) {
+            out.write(body);
+        }
+        return bytes.toByteArray();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"damaged, its checksum is wrong", "oversized, larger than 4194304 bytes", "invalid, control character"})
+    void badMessageStopsOnlyItsQueueUntilItIsSkipped(String kind, String reason) throws IOException {
+        byte[] oversized = deflate(new byte[5 << 20]);
+        a().create(topic, 2).send(topic, 0, 2);
+        switch (kind) {
+            case "damaged" -> a().append(topic, 0, ByteString.EMPTY);
+            case "oversized" ->
+                a().send(topic, 0, message -> message.body(oversized).systemFlag(1));
+            default -> a().send(topic, 0, message -> message.property("TAGS", "a\u0007b"));
+        }
+        a().send(topic, 0, 1);
+        a().send(topic, 1, 5);
+        a().commit(group, topic, 0, 1);
+
+        assertThatThrownBy(this::follow)
+                .hasMessageContainingAll(
+                        "offset 2 of queue 0 of topic '" + topic + "' on broker a", reason, "--skip FILE");
+        assertThat(part("g1").state().getEndOffsetsList()).containsExactly(2L, 5L);
+        assertThatThrownBy(this::cutOver).hasMessageContaining(reason);
+        assertThat(a().writeCount).hasValue(0);
+
+        Path file = directory.resolve(topic + ".jsonl");
+        skips = SkipPolicy.savingTo(file);
+        follow();
+        cutOver();
+
+        assertThat(Files.readAllLines(file)).singleElement().asString().contains("\"offset\":2", reason);
+        assertThat(status().skipped()).isOne();
+        assertThat(bodies(topic, "g1", 0)).containsExactly("a-0-0", "a-0-1", "a-0-3");
+        assertThat(site.run("consume --count 7 --group", group, topic)
+                        .assertSucceeded()
+                        .out())
+                .contains("a-0-1", "a-0-3")
+                .doesNotContain("a-0-0");
+        assertThat(verify()).isEqualTo(new Verification(8, 1, List.of()));
+    }
+
+    @Test
+    void copyStartsWhereRetentionHasOvertakenItAndKeepsThatThroughARestart() {
+        b().create(topic, 1).send(topic, 0, 3);
+        follow();
+        b().startAt(topic, 0, 10);
+
+        follow();
+        site.stop(new Site.Id("g2", 1));
+        site.start(new Site.Id("g2", 1));
+        site.awaitReady();
+        b().send(topic, 0, 1);
+        follow();
+        cutOver();
+
+        assertThat(notes).anyMatch(note -> note.contains("below offset 10 before all were copied"));
+        assertThat(bodies(topic, "g2", 0)).containsExactly("b-0-10");
+        site.run("produce -m new", topic).assertSucceeded();
+        assertThat(read(topic, "g2", 0)).map(ReceivedMessage::queueOffset).containsExactly(10L, 11L);
+        assertThat(site.run("cluster status").out()).doesNotContain("deleted");
+    }
+
+    @Test
+    void messagesThatANewMasterHasReplacedAreNoticed() {
+        a().create(topic, 1).send(topic, 0, 3);
+        follow();
+        a().queue(topic, 0).end = 2;
+        a().queue(topic, 0).records.remove(2L);
+        a().send(topic, 0, message -> message.id("other"));
+        a().send(topic, 0, 1);
+
+        assertThatThrownBy(this::follow).hasMessageContainingAll("offset 2 of queue 0", "differs in its ID", "abandon");
+    }
+
+    @Test
+    void twoFollowersStoreEachMessageOnceThroughAFailoverAndEndWithTheCutOver() {
+        a().create(topic, 2).send(topic, 0, 1);
+        follow();
+        List<CompletableFuture<Void>> followers = Stream.of(follower(), follower())
+                .map(follower -> CompletableFuture.runAsync(follower::follow, task -> new Thread(task).start()))
+                .toList();
+        a().send(topic, 0, 2999);
+        Site.Id leader = site.leader();
+        site.stop(leader);
+        a().send(topic, 1, 3000);
+        site.start(leader);
+        site.awaitReady();
+
+        cutOver();
+
+        await().until(() -> followers.stream().allMatch(CompletableFuture::isDone));
+        followers.forEach(CompletableFuture::join);
+        assertThat(part("g1").state().getEndOffsetsList()).containsExactly(3000L, 3000L);
+        assertThat(verify()).isEqualTo(new Verification(6000, 0, List.of()));
+    }
+}

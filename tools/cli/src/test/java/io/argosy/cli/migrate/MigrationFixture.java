@@ -1,0 +1,145 @@
+package io.argosy.cli.migrate;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.cli.backup.Site;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.embedded.topology.Topology;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Migrates from an {@link InMemoryRocketMq} with the brokers a and b to a cluster with the broker groups g1 and g2. */
+abstract class MigrationFixture {
+
+    private static final AtomicInteger NAME_COUNT = new AtomicInteger();
+
+    @TempDir
+    static Path directory;
+
+    @SuppressWarnings("NullAway.Init") // Set before the tests.
+    static Site site;
+
+    @SuppressWarnings("NullAway.Init") // Set before the tests.
+    private static AdminClient admin;
+
+    final TargetCluster target = new TargetCluster(admin);
+    final List<String> notes = new CopyOnWriteArrayList<>();
+
+    InMemoryRocketMq source = new InMemoryRocketMq(site.clock(), "a", "b");
+    String topic = "orders-" + NAME_COUNT.incrementAndGet();
+    String group = topic + "-billing";
+    BrokerMapping mapping = BrokerMapping.of("a=g1", "b=g2");
+    SkipPolicy skips = new SkipPolicy();
+
+    @BeforeAll
+    static void startCluster() throws Exception {
+        site = new Site(directory, "argosy", Topology.ofReplicas(3, 1)).createGroups();
+        admin = site.openAdminClient();
+    }
+
+    @AfterAll
+    static void stopCluster() {
+        admin.close();
+        site.close();
+    }
+
+    /** Continues with an empty RocketMQ cluster, and new names. */
+    void startOver() {
+        source = new InMemoryRocketMq(site.clock(), "a", "b");
+        topic = "orders-" + NAME_COUNT.incrementAndGet();
+        group = topic + "-billing";
+    }
+
+    InMemoryRocketMq.Broker a() {
+        return source.broker("a");
+    }
+
+    InMemoryRocketMq.Broker b() {
+        return source.broker("b");
+    }
+
+    Migration migration() {
+        return new Migration(source, target, new RateLimiter(0), skips, site.clock(), notes::add);
+    }
+
+    Follower follower(String... topics) {
+        return new Follower(migration(), new CopyStarter(migration(), mapping, "127.0.0.1:1"), List.of(topics));
+    }
+
+    void follow() {
+        follower().catchUp();
+    }
+
+    CutOver.Result cutOver(String... ignoredGroups) {
+        return new CutOver(migration(), Duration.ofMillis(1), Duration.ZERO)
+                .run(List.of(topic), Set.of(ignoredGroups), plan -> notes.add(plan.describe()));
+    }
+
+    void abandon() {
+        Rollback.cutOversToCancel(target.state(), List.of(topic)).forEach(new Rollback(migration())::cancel);
+        Rollback.deleteCopies(target, List.of(topic));
+    }
+
+    Verification verify() {
+        MigrationState state = target.state();
+        return Verification.run(migration(), state, state.copiesOf(List.of(topic)));
+    }
+
+    TopicStatus status() {
+        MigrationState state = target.state();
+        return state.isSwitched(topic)
+                ? TopicStatus.ofSwitched(state, state.requireCopyOf(topic))
+                : TopicStatus.measure(migration(), state, List.of(topic), Duration.ZERO)
+                        .get(0);
+    }
+
+    TargetTopic part(String brokerGroup) {
+        return target.find(brokerGroup, topic).orElseThrow();
+    }
+
+    /** Reads a queue with the Java client. */
+    List<ReceivedMessage> read(String name, String brokerGroup, int queueId) {
+        return read(site, new QueueRef(name, brokerGroup, queueId));
+    }
+
+    static List<ReceivedMessage> read(Site cluster, QueueRef queue) {
+        List<ReceivedMessage> messages = new ArrayList<>();
+        try (ArgosyClient client = cluster.client();
+                PullConsumer consumer = client.pullConsumer("reader-" + NAME_COUNT.incrementAndGet())
+                        .build()) {
+            long end = consumer.endOffset(queue);
+            consumer.assign(queue, consumer.beginningOffset(queue));
+            await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
+                messages.addAll(consumer.poll(Duration.ofMillis(20)));
+                return consumer.position(queue) >= end;
+            });
+        }
+        return messages;
+    }
+
+    List<String> bodies(String name, String brokerGroup, int queueId) {
+        return read(name, brokerGroup, queueId).stream()
+                .map(message -> new String(message.body(), UTF_8))
+                .toList();
+    }
+
+    void awaitEndOffset(String name, String brokerGroup, int queueId, long offset) {
+        await().untilAsserted(() -> assertThat(
+                        target.find(brokerGroup, name).orElseThrow().state().getEndOffsets(queueId))
+                .isEqualTo(offset));
+    }
+}
