@@ -2,7 +2,9 @@ package io.argosy.broker;
 
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.wire.grpc.AlignedTasks;
 import io.argosy.wire.grpc.DaemonThreads;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -28,7 +30,7 @@ final class MaintenanceScheduler implements AutoCloseable {
     /** How often to retry flushing the state store on a full disk. Success shows that there is space again. */
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long CHECK_INTERVAL_MILLIS = 500;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
     private static final long RETENTION_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** The delay before log retention is checked again while the Raft log is still deleting old segments. */
     private static final long RETENTION_RECHECK_MILLIS = 20;
@@ -70,16 +72,12 @@ final class MaintenanceScheduler implements AutoCloseable {
     }
 
     void start() {
-        var unused = thread.scheduleWithFixedDelay(
-                () -> runTreatingFailureAsFatal(() -> runDueMaintenance(nanoClock.getAsLong())),
-                CHECK_INTERVAL_MILLIS,
-                CHECK_INTERVAL_MILLIS,
-                TimeUnit.MILLISECONDS);
-        unused = metricsSamplingThread.scheduleWithFixedDelay(
-                () -> runTreatingFailureAsFatal(metricsSamplingTask),
-                CHECK_INTERVAL_MILLIS,
-                CHECK_INTERVAL_MILLIS,
-                TimeUnit.MILLISECONDS);
+        AlignedTasks tasks = AlignedTasks.ofProcess();
+        tasks.schedule(
+                thread,
+                CHECK_INTERVAL,
+                () -> runTreatingFailureAsFatal(() -> runDueMaintenance(nanoClock.getAsLong())));
+        tasks.schedule(metricsSamplingThread, CHECK_INTERVAL, () -> runTreatingFailureAsFatal(metricsSamplingTask));
         retention.setCheckRequester(this::requestRetentionCheck);
         stateMachine.onApplied(entries -> {
             if (retention.isCheckDueAfterApplying(entries)) {

@@ -27,6 +27,7 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.auth.PlaintextAccess;
+import io.argosy.wire.grpc.AlignedTasks;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
@@ -183,8 +184,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             throw new UncheckedIOException("cannot listen for peers at " + config.listenAddress(), e);
         }
         log.info("listening for peers replica={} address={}", config.self(), config.listenAddress());
-        var unused = timer.scheduleWithFixedDelay(
-                this::compareClocks, CLOCK_CHECK_MILLIS, CLOCK_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        AlignedTasks.ofProcess().schedule(timer, Duration.ofMillis(CLOCK_CHECK_MILLIS), this::compareClocks);
     }
 
     private void compareClocks() {

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.RoutesGrpc;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.AlignedTasks;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.PeerChannels;
 import io.argosy.wire.route.OrderedTopics;
@@ -103,8 +104,8 @@ public final class BrokerGroupRouteCache implements NameServerView, AutoCloseabl
 
     public void start() {
         if (!nameServers.isEmpty()) {
-            var unused = thread.scheduleWithFixedDelay(
-                    this::fetchRoutes, 0, refreshInterval.toNanos(), TimeUnit.NANOSECONDS);
+            thread.execute(this::fetchRoutes);
+            AlignedTasks.ofProcess().schedule(thread, refreshInterval, this::fetchRoutes);
         }
     }
 

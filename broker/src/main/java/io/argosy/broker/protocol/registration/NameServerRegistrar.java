@@ -12,7 +12,9 @@ import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.AlignedTasks;
 import io.argosy.wire.grpc.DaemonThreads;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +35,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NameServerRegistrar.class);
 
     private static final int QUEUED_CHANGES_MAX = 4096;
-    private static final long CHECK_INTERVAL_MILLIS = 1000;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** The number of checks in {@link #whenRegistered} and their interval, which give a timeout of two seconds. */
     private static final int REGISTRATION_CHECKS_MAX = 400;
@@ -125,10 +127,9 @@ public final class NameServerRegistrar implements AutoCloseable {
     /** Connects to all name servers and stays connected until closed. */
     public void start() {
         topics.onChange(this::onTopicChanged);
-        var unused = thread.scheduleWithFixedDelay(
-                this::heartbeat, 0, config.heartbeatInterval().toNanos(), TimeUnit.NANOSECONDS);
-        var unusedToo = thread.scheduleWithFixedDelay(
-                this::sendHeartbeatIfChanged, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        thread.execute(this::heartbeat);
+        AlignedTasks.ofProcess().schedule(thread, config.heartbeatInterval(), this::heartbeat);
+        AlignedTasks.ofProcess().schedule(thread, CHECK_INTERVAL, this::sendHeartbeatIfChanged);
     }
 
     /** Sends an early heartbeat if the membership, addresses or retry policies changed; they have no listeners. */

@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
@@ -41,7 +42,7 @@ public final class ClusterSecret {
     static final int SECRETS_MAX = 2;
 
     /** The separator line between two secrets. A single secret can span several lines. */
-    private static final String SEPARATOR = "\\r?\\n---[ \\t]*\\r?\\n";
+    private static final Pattern SEPARATOR = Pattern.compile("\\r?\\n---[ \\t]*\\r?\\n");
 
     private static final String ALGORITHM = "HmacSHA256";
 
@@ -110,7 +111,7 @@ public final class ClusterSecret {
         List<SecretKeySpec> asSaved = parse(file, saved);
         // Decode the text encoding of the first secret only. If a shell appended a second secret to a UTF-16 file, that
         // secret is not in UTF-16.
-        byte[] first = saved.split(SEPARATOR, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
+        byte[] first = SEPARATOR.split(saved, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
         byte[] plain = TextFileDecoder.toUtf8(first);
         if (plain.length == first.length || stripTrailingWhitespace(plain).length < BYTES_MIN) {
             return asSaved;
@@ -121,7 +122,7 @@ public final class ClusterSecret {
     }
 
     private static List<SecretKeySpec> parse(Path file, String content) {
-        String[] secrets = content.split(SEPARATOR, -1);
+        String[] secrets = SEPARATOR.split(content, -1);
         if (secrets.length > SECRETS_MAX) {
             throw new IllegalArgumentException(file + " has " + secrets.length + " cluster secrets, at most "
                     + SECRETS_MAX + " can be in use: the old one, a line with ---, and the new one");
