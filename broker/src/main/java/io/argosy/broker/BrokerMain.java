@@ -11,6 +11,7 @@ import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerArguments;
 import io.argosy.server.process.ServerLauncher;
 import io.argosy.server.process.ServerStartException;
+import io.argosy.server.process.SoftHeapLimit;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.InstantSource;
@@ -32,6 +33,7 @@ public final class BrokerMain {
     public static void main(String[] args) {
         // A disk measures the write rate of its log, so each replica has its own.
         launcher(FileSystemDisk::new, InstantSource.system()).run(args);
+        SoftHeapLimit.start();
     }
 
     /**
