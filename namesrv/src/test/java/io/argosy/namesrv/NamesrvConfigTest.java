@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.server.config.ConfigDocsGenerator;
+import io.argosy.server.config.ConfigKey;
 import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.tls.ServerTlsConfig;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 final class NamesrvConfigTest {
@@ -51,12 +53,25 @@ final class NamesrvConfigTest {
     @Test
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(DOCUMENT);
-        String expected = ConfigDocsGenerator.replaceMarkedSection(
-                document, "namesrv", ConfigDocsGenerator.renderMarkdown(NamesrvConfig.KEYS));
+        String expected = ConfigDocsGenerator.replaceMarkedSection(document, "namesrv", renderKeys(document));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(DOCUMENT, expected);
         } else {
             assertThat(document).isEqualTo(expected);
         }
+    }
+
+    /** Only names the keys whose rows the broker's table already has. */
+    private static String renderKeys(String document) {
+        String brokerTable = document.substring(document.indexOf("<!-- begin broker -->"));
+        String header = ConfigDocsGenerator.renderMarkdown(List.of());
+        Map<Boolean, List<ConfigKey<?>>> bySharing = NamesrvConfig.KEYS.stream()
+                .collect(Collectors.partitioningBy(key -> brokerTable.contains(
+                        ConfigDocsGenerator.renderMarkdown(List.of(key)).substring(header.length()))));
+        return ConfigDocsGenerator.renderMarkdown(bySharing.get(false))
+                + bySharing.get(true).stream()
+                        .map(key -> "`" + key.name() + "`")
+                        .collect(Collectors.joining(
+                                ", ", "\nThese keys are the same as [for a broker](#broker-keys): ", ".\n"));
     }
 }
