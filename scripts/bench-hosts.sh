@@ -15,13 +15,13 @@ user namespaces and 12 GiB of memory. The script exits with code 1 if a send or 
                            group), followers (reads from followers and from the leader), scale (six hosts and three),
                            transactions (Kafka transactions on three broker groups, and idempotent sends); default: all of these
                            costs (memory, idle CPU time and the idempotent rate of three broker groups, and the first two
-                           for ten; takes about 7 minutes, and is printed but not published)
+                           for ten; takes about 12 minutes, and is printed but not published)
   --baseline BUILD         for costs, also measure a built checkout or a commit, with one process per replica
   --clients C,...          replace the clients of spread, single and scale with push, pull, kafka, remoting or grpc (default push)
   --consumer-groups N,...  from 0 to 9 (default 0,1,3, but 3 for followers and 1 for scale)
   --mbit N                 link rate in each direction (default 10, but 2 for scale, 3 for rocketmq and 1000 for transactions
                            and costs)
-  --rounds N, --seconds N  number and length of the rounds (default 3 of 15 s, but of 6 s for costs)
+  --rounds N, --seconds N  number and length of the rounds (default 3 of 15 s, but of 10 s for costs)
   --publish-only           measure nothing, and update the benchmark pages from the latest results in DIR/hosts.jsonl
   --dir DIR                data, logs, libraries and results (default ./data/bench)
 

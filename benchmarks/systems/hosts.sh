@@ -93,7 +93,7 @@ run_harness() {
 
 # measure_costs [OPTION]
 measure_costs() {
-  local seconds=${seconds:-6}
+  local seconds=${seconds:-10}
   limit_links "${mbit:-1000}"
   prepare_topic kafka --pin
   echo "==> $(date +%T) measuring $setup"

@@ -28,8 +28,11 @@ final class CostsBenchmarkCommand implements Callable<Integer> {
     private static final Workload LIGHT_LOAD =
             Workload.of("", Map.of(), "kafka", 12).withRate(2_000);
 
-    /** The light load lasts as long as this many rounds. The full load has as many rounds before the measured ones. */
-    private static final int WARM_UP_ROUNDS = 2;
+    /** The light load lasts as long as this many rounds. */
+    private static final int LIGHT_LOAD_ROUNDS = 2;
+
+    /** The rounds of the full load before the measured ones, in which the servers compile and first use their whole heaps. */
+    private static final int WARM_UP_ROUNDS = 4;
 
     @Mixin
     private final BenchmarkOptions options = new BenchmarkOptions();
@@ -78,7 +81,7 @@ final class CostsBenchmarkCommand implements Callable<Integer> {
                 sender.sendAndWait(LIGHT_LOAD.topic(), new byte[LIGHT_LOAD.bodyBytes()]);
                 awaitFirstMessage(received);
                 LoadGenerator load = LoadGenerator.start(LIGHT_LOAD.profile(), List.of(sender), sent);
-                DeadlineSleeper.sleepSeconds(WARM_UP_ROUNDS * seconds);
+                DeadlineSleeper.sleepSeconds(LIGHT_LOAD_ROUNDS * seconds);
                 load.finish();
             }
         }
