@@ -124,7 +124,10 @@ abstract class MigrationFixture {
             long end = consumer.endOffset(queue);
             consumer.assign(queue, consumer.beginningOffset(queue));
             await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
-                messages.addAll(consumer.poll(Duration.ofMillis(20)));
+                boolean hasReceived;
+                do {
+                    hasReceived = messages.addAll(consumer.poll(Duration.ofMillis(20)));
+                } while (hasReceived);
                 return consumer.position(queue) >= end;
             });
         }
