@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -342,6 +343,42 @@ final class OrderedTopicsTest extends GrowingCluster {
 
         runOk("g1", "topic undelete thirds --broker-group g2");
         awaitCommand().untilAsserted(() -> runOk("g1", "topic alter thirds --pin --yes"));
+    }
+
+    @Test
+    @Order(11)
+    void soleRemainingHostKeepsItsQueuesUntilApplyHasRepairedTheOthers() throws Exception {
+        createTopic("uneven --ordered --queues 8 --groups 3");
+        awaitStoredHosts("uneven", 2);
+        runOk("g1", "topic delete uneven --yes");
+        runOk("g1", "topic undelete uneven --broker-group g1");
+        Map<String, Integer> listed = new TreeMap<>();
+        QueueList.parseFrom(BrokerInternals.stateOf(requireNonNull(brokers.get("g1")))
+                        .topics()
+                        .topic("uneven")
+                        .orElseThrow()
+                        .queueList()
+                        .otherHosts())
+                .getOtherHostsList()
+                .forEach(host -> listed.put(host.getGroup(), host.getQueueCount()));
+
+        for (String change : List.of("--pin", "--type fifo", "--cleanup-policy compact", "--queues 8")) {
+            for (String mode : List.of("--dry-run", "--yes")) {
+                assertFails(CliExitCodes.REJECTED, "topic alter uneven " + change + " " + mode, "are missing");
+            }
+        }
+        runOk("g1", "export --sections topics")
+                .assertErrContains("the export omits queues", "uneven in broker group g3");
+
+        String repair = apply("uneven: {queues: 8, ordered: true, broker-group: [g1, g2, g3]}");
+        runOk("g1", repair + " --dry-run");
+        runOk("g1", repair + " --yes");
+        listed.forEach((host, queues) -> assertThat(BrokerInternals.stateOf(requireNonNull(brokers.get(host)))
+                        .topics()
+                        .topic("uneven")
+                        .orElseThrow()
+                        .queueCount())
+                .isEqualTo(queues));
     }
 
     private static String repairOf(String topic) {

@@ -23,7 +23,6 @@ import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.route.PartitionMap.Transition;
 import io.argosy.wire.route.TopicPlacementPolicy;
@@ -139,13 +138,8 @@ public final class PartitionMapOwner {
             rejectIf(copy.pinned(), "the topic is already pinned in broker group " + group);
             groups.addAll(Collections.nCopies(copy.queueCount(), group));
         });
-        if (topic.hasListedHosts()) {
-            for (var host : OrderedTopics.parseHosts(topic.queueList().otherHosts())) {
-                rejectIf(
-                        !groups.contains(host.getGroup()),
-                        OrderedTopics.missingQueuesText(topic.name(), host.getGroup(), host.getQueueCount()));
-            }
-        }
+        Optional<String> missingHost = topic.missingHostText(groups::contains);
+        rejectIf(missingHost.isPresent(), missingHost.orElse(""));
         // Kafka clients may already know the topic by the UUID of its provisional map.
         UUID uuid = cluster.locate(topic.name(), round.view())
                 .map()

@@ -76,6 +76,7 @@ record SpreadTopicMapper(
         return current.isPresent()
                 && location.hasLocalPart()
                 && !location.isProvisional()
+                && topic.missingHostText(host -> false).isEmpty()
                 && cluster.ownUuid().filter(view::isKnownToAll).isPresent();
     }
 

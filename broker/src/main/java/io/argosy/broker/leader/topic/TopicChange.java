@@ -3,6 +3,7 @@ package io.argosy.broker.leader.topic;
 import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.topic.TopicSetting;
 import java.util.List;
 import java.util.Optional;
 
@@ -94,6 +95,14 @@ public sealed interface TopicChange {
             return pins() || startsCompaction(topic) || !CopyRules.haveSameType(copy(topic), TopicCopy.of(topic));
         }
 
+        /** Returns whether the change depends on all hosts of the topic's queue list, which it neither gives up nor resets. */
+        boolean needsListedHosts(TopicView topic) {
+            boolean keepsList = topic.hasListedHosts()
+                    && settings.queueList().isEmpty()
+                    && settings.values().find(TopicSetting.ORDERED).orElse(1L) != 0;
+            return keepsList && (changesHostRules(topic) || copy(topic).queueCount() > topic.queueCount());
+        }
+
         /** Returns whether a host that misses the change would move keys when it returns. */
         boolean movesKeys(TopicView topic) {
             return topic.isOrdered()
@@ -104,7 +113,9 @@ public sealed interface TopicChange {
 
         @Override
         public Optional<TopicCopy> claim(Optional<TopicView> local) {
-            return local.filter(topic -> topic.partitionMap().isPresent() ? unpins() : changesHostRules(topic))
+            return local.filter(topic -> topic.partitionMap().isPresent()
+                            ? unpins()
+                            : changesHostRules(topic) || needsListedHosts(topic))
                     .map(this::copy);
         }
     }

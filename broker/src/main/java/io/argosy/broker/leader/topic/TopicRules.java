@@ -154,6 +154,11 @@ public final class TopicRules {
         if (change.movesKeys(topic)) {
             copyRules().requireAllHostsReachable();
         }
+        if (change.needsListedHosts(topic)) {
+            copyRules().requireAllHostsReachable();
+            Map<String, TopicCopy> copies = others.byHost();
+            throwIfPresent(PRECONDITION, topic.missingHostText(copies::containsKey));
+        }
         if (hasMapAfterwards) {
             // The map includes the pin.
             settings = settings.withPinned(Optional.empty());

@@ -13,11 +13,13 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.wire.batch.MessageGroupPartitioner;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.topic.TopicSetting;
 import io.argosy.wire.topic.TopicValues;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * An immutable snapshot of a topic, as applied on this replica.
@@ -102,6 +104,13 @@ public record TopicView(
     /** Returns whether the stored queue list decides the topic's hosts. A partition map takes precedence. */
     public boolean hasListedHosts() {
         return isOrdered() && partitionMap.isEmpty();
+    }
+
+    /** Returns why the topic's queues must not change now: a host of its queue list lacks it, and must get its own queues back. */
+    public Optional<String> missingHostText(Predicate<String> hasTopic) {
+        return hasListedHosts()
+                ? OrderedTopics.missingHostText(name, queueList.otherHosts(), hasTopic)
+                : Optional.empty();
     }
 
     /** Returns whether a key keeps its queue while a broker group is down. */

@@ -44,6 +44,14 @@ public final class OrderedTopics {
                 + " are missing, so the sends of their keys fail. " + missingQueuesRemedy(topic, host, queueCount);
     }
 
+    /** Returns the {@link #missingQueuesText} of the first stored host that lacks the topic. */
+    public static Optional<String> missingHostText(String topic, ByteString storedHosts, Predicate<String> hasTopic) {
+        return parseHosts(storedHosts).stream()
+                .filter(host -> !hasTopic.test(host.getGroup()))
+                .findFirst()
+                .map(host -> missingQueuesText(topic, host.getGroup(), host.getQueueCount()));
+    }
+
     public static String missingQueuesRemedy(String topic, String host, int queueCount) {
         return "If they were deleted, use 'argosy topic undelete --broker-group " + host
                 + "'. To give them up, which moves keys, use 'argosy topic alter --reset-queue-list'. To create them again in"

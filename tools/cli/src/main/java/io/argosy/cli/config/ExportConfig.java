@@ -19,6 +19,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
+import io.argosy.wire.route.OrderedTopics;
 import io.argosy.wire.topic.TopicSetting;
 import java.util.Comparator;
 import java.util.List;
@@ -78,6 +79,7 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         }
         if (sections.contains(ConfigSchema.TOPICS.key())) {
             addTopics(cluster, all.putObject(ConfigSchema.TOPICS.key()));
+            warnOfMissingHosts(cluster, fanOut);
         }
         if (sections.contains(ConfigSchema.GROUPS.key())) {
             ObjectNode groups = all.putObject(ConfigSchema.GROUPS.key());
@@ -122,6 +124,18 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
             }
         }
         return values;
+    }
+
+    private static void warnOfMissingHosts(ClusterState cluster, BrokerGroupFanOut fanOut) {
+        cluster.topics()
+                .forEach((name, topic) -> topic.settings()
+                        .getOtherHostQueuesMap()
+                        .forEach((host, queues) -> {
+                            if (!topic.byBrokerGroup().containsKey(host)) {
+                                fanOut.printNote("warning: the export omits queues: "
+                                        + OrderedTopics.missingQueuesText(name, host, queues));
+                            }
+                        }));
     }
 
     private static boolean isOmitted(TopicSetting setting, TopicInfo topic) {

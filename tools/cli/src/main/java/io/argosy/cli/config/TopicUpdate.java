@@ -24,12 +24,15 @@ import io.argosy.wire.topic.TopicValues;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,22 +97,24 @@ record TopicUpdate(
         }
         Map<String, PlannedChange> effects = new HashMap<>();
         List<String> added = usesPartitionMap() ? List.of() : oldState.brokerGroupsWithoutTopic(hostingBrokerGroups);
-        SpreadTopicRequest spread = added.isEmpty()
-                ? SpreadTopicRequest.getDefaultInstance()
-                : TopicBrokerGroupSpreader.buildRequest(
-                        runner.admin(),
-                        new BrokerGroupFanOut(runner::printNote),
-                        desiredTopic.name(),
-                        cluster.brokerGroups(oldState.hostingBrokerGroups()),
-                        addedQueues());
+        Map<String, SpreadTopicRequest> spreads = new HashMap<>();
+        addedHostsByQueueCount(added).forEach((queues, hosts) -> {
+            SpreadTopicRequest spread = TopicBrokerGroupSpreader.buildRequest(
+                    runner.admin(),
+                    new BrokerGroupFanOut(runner::printNote),
+                    desiredTopic.name(),
+                    cluster.brokerGroups(oldState.hostingBrokerGroups()),
+                    queues);
+            hosts.forEach(host -> spreads.put(host, spread));
+        });
         SortedMap<String, TopicInfo> places = new TreeMap<>(oldState.byBrokerGroup());
-        added.forEach(host -> places.put(host, spread.getLike()));
+        spreads.forEach((host, spread) -> places.put(host, spread.getLike()));
         new TopicChangePlanner(request, places)
                 .requestsByBrokerGroup(0)
                 .forEach((host, alter) -> effects.put(
                         host,
                         added.contains(host)
-                                ? plannedAlteration(spread, alter)
+                                ? plannedAlteration(Objects.requireNonNull(spreads.get(host)), alter)
                                 : PlannedChange.newBuilder().setTopic(alter).build()));
         if (usesPartitionMap()) {
             PartitionMap map = mapAfter(request);
@@ -221,31 +226,39 @@ record TopicUpdate(
                 settings.clearOrdered();
             }
             alter(settings.build());
-            runner.runOnBrokerGroups(
-                    List.of(),
-                    fanOut -> TopicBrokerGroupSpreader.spread(
-                            runner.admin(),
-                            fanOut,
-                            desiredTopic.name(),
-                            cluster.brokerGroups(oldState.hostingBrokerGroups()),
-                            cluster.brokerGroups(added),
-                            addedQueues(),
-                            /* dryRun= */ false));
+            addedHostsByQueueCount(added)
+                    .forEach((queues, hosts) -> runner.runOnBrokerGroups(
+                            List.of(),
+                            fanOut -> TopicBrokerGroupSpreader.spread(
+                                    runner.admin(),
+                                    fanOut,
+                                    desiredTopic.name(),
+                                    cluster.brokerGroups(oldState.hostingBrokerGroups()),
+                                    cluster.brokerGroups(hosts),
+                                    queues,
+                                    /* dryRun= */ false)));
         }
         alter(buildAlterRequest(added.isEmpty() ? oldState : cluster.topic(desiredTopic.name())));
     }
 
-    /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
-    private OptionalInt addedQueues() {
-        List<String> added = oldState.brokerGroupsWithoutTopic(hostingBrokerGroups);
+    private Map<OptionalInt, List<String>> addedHostsByQueueCount(List<String> added) {
+        return added.stream()
+                .collect(Collectors.groupingBy(
+                        host -> addedQueues(host, added), LinkedHashMap::new, Collectors.toList()));
+    }
+
+    /** Returns the queues for an added broker group, rounded down. The remaining queues are added afterwards. */
+    private OptionalInt addedQueues(String host, List<String> added) {
         int queues = buildAlterRequest(oldState).getQueueCount();
         int moreQueues = queues - oldState.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED);
         // The replacement of a host of an ordered topic needs that host's count.
-        Integer listed = oldState.settings().getOtherHostQueuesMap().get(added.get(0));
-        if (listed != null
+        Map<String, Integer> listed = oldState.settings().getOtherHostQueuesMap();
+        int listedQueues =
+                added.stream().mapToInt(each -> listed.getOrDefault(each, 0)).sum();
+        if (listed.containsKey(host)
                 && staysOrdered(desiredTopic, oldState)
-                && (queues == 0 || listed * added.size() <= moreQueues)) {
-            return OptionalInt.of(listed);
+                && (queues == 0 || listedQueues <= moreQueues)) {
+            return OptionalInt.of(listed.get(host));
         }
         return queues == 0 || oldState.settings().getType() == TopicType.TOPIC_TYPE_PRIORITY
                 ? OptionalInt.empty()
