@@ -143,7 +143,7 @@ jvm_flags() {
       find_memory
       echo "-Xms32m -Xmx$((memory_mib < 1536 ? memory_mib / 2 : 768))m" ;;
     # Long-running commands need the optimizing compiler and a larger heap.
-    dev | bench | console) echo "-XX:+UseSerialGC -Xmx1g -XX:+ExitOnOutOfMemoryError" ;;
+    dev | bench | console | migrate) echo "-XX:+UseSerialGC -Xmx1g -XX:+ExitOnOutOfMemoryError" ;;
     *) echo "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m" ;;
   esac
   # gRPC puts each certificate's key into an in-memory key store. Stretching that store's password would dominate a short command.

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Measures a migration from one DLedger node to one replica, and prints the figures. Run it on an idle machine. */
+/** Measures a migration from one DLedger node to one replica, and prints the figures. They need an idle machine, and {@code -Dargosy.optimize=true}. */
 @LongRun
 @ExtendWith(NetworkNamespace.class)
 final class MigrationBenchmarkTest {

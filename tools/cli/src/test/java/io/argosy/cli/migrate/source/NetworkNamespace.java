@@ -56,7 +56,8 @@ public final class NetworkNamespace implements InvocationInterceptor {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + maxHeap,
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+                // A measurement needs the optimizing compiler, which only slows down a short test.
+                "-XX:TieredStopAtLevel=" + (Boolean.getBoolean("argosy.optimize") ? 4 : 1),
                 "-XX:-UsePerfData",
                 "-cp",
                 classPath));
