@@ -47,9 +47,7 @@ final class AbandonCommand extends MigrationCommand {
         }
         Set<String> unsealed = new TreeSet<>();
         for (StoredCutOver cutOver : cutOvers) {
-            List<TopicCopy> copies = cutOver.record().topics().stream()
-                    .flatMap(topic -> state.copyOf(topic).stream())
-                    .toList();
+            List<TopicCopy> copies = state.remainingCopiesOf(cutOver.record().topics());
             try (SourceCluster from = copies.isEmpty()
                     ? RocketMqCluster.open(source.access(connection.command()))
                     : openSourceOf(copies)) {

@@ -65,7 +65,7 @@ record CopyRound(long storedCount, long remainingCount, List<CommandFailure> fai
 
     /** If another process has stored its progress meanwhile, the next round continues from that. */
     private static void storeProgress(TargetCluster target, List<QueueCopier> copiers) {
-        Map<TargetTopic, Map<Integer, Position>> changed = new IdentityHashMap<>();
+        IdentityHashMap<TargetTopic, Map<Integer, Position>> changed = new IdentityHashMap<>();
         for (QueueCopier copier : copiers) {
             QueueCopy queue = copier.queue();
             if (copier.progress().verifiedOffset() > queue.verifiedOffset()) {

@@ -65,6 +65,8 @@ final class CutOver {
         if (earlier.isPresent() && earlier.get().phase().isPastPointOfNoReturn()) {
             return finish(earlier.get(), OptionalLong.empty());
         }
+        topics.forEach(topic ->
+                CommandFailure.rejectIfPresent(state.isSwitched(topic), "topic " + topic + " is cut over already"));
         var planner = new CutOverPlanner(migration);
         CutOverPlanner.Plan plan;
         try {
@@ -338,7 +340,7 @@ final class CutOver {
             migration
                     .notes()
                     .accept("opened " + String.join(", ", record.topics()) + " in Argosy; switch the clients now");
-            long pendingCount = new PendingImport(migration, record, state.copiesOf(record.topics())).run();
+            long pendingCount = new PendingImport(migration, record, state.remainingCopiesOf(record.topics())).run();
             if (stored.phase() != Phase.DONE) {
                 // A process that has written meanwhile has finished too.
                 stored.tryWrite(target, record.withPhase(Phase.DONE));

@@ -72,11 +72,14 @@ final class MigrationState {
     /** Returns the copies of the topics; without names, all copies. */
     List<TopicCopy> copiesOf(Collection<String> topics) {
         if (topics.isEmpty()) {
-            return partsByTopic.keySet().stream()
-                    .flatMap(topic -> copyOf(topic).stream())
-                    .toList();
+            return remainingCopiesOf(partsByTopic.keySet());
         }
         return topics.stream().distinct().map(this::requireCopyOf).toList();
+    }
+
+    /** Omits the topics that were deleted, as an operator may do with an open one. */
+    List<TopicCopy> remainingCopiesOf(Collection<String> topics) {
+        return topics.stream().flatMap(topic -> copyOf(topic).stream()).toList();
     }
 
     /** Returns the cut-overs of a topic that are not canceled. A second one fails its proof. */

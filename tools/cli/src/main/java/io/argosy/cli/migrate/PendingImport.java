@@ -141,6 +141,8 @@ final class PendingImport {
 
         private List<PendingItem> missingItems() {
             return scan.items().stream()
+                    // The delayed messages of a topic end with its deletion.
+                    .filter(item -> !item.group().isEmpty() || queuesByTopic.containsKey(item.topic()))
                     .filter(item -> item.sortKey()
                                     .compareTo(cursorOf(destinationOf(item)).lastKey())
                             > 0)

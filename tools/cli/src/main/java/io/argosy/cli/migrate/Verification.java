@@ -28,21 +28,26 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
         List<Verification> results =
                 new ArrayList<>(Workers.map(TopicCopy.queuesOf(copies), queue -> ofQueue(migration, queue)));
         for (CutOverRecord record : cutOvers) {
-            List<String> problems =
-                    new ArrayList<>(new PendingImport(migration, record, state.copiesOf(record.topics())).problems());
-            problems.addAll(unsealedTopics(migration, record));
-            results.add(new Verification(0, 0, problems));
+            var pending = new PendingImport(migration, record, state.remainingCopiesOf(record.topics()));
+            results.add(new Verification(0, 0, pending.problems()));
         }
+        results.add(new Verification(0, 0, problemsOfSwitchedTopics(migration, state, copies)));
         return new Verification(
                 results.stream().mapToLong(Verification::comparedCount).sum(),
                 results.stream().mapToLong(Verification::skippedCount).sum(),
                 results.stream().flatMap(result -> result.problems.stream()).toList());
     }
 
-    private static List<String> unsealedTopics(Migration migration, CutOverRecord record) {
+    private static List<String> problemsOfSwitchedTopics(
+            Migration migration, MigrationState state, List<TopicCopy> copies) {
         SourceTopics source = SourceTopics.of(migration.source());
         List<String> problems = new ArrayList<>();
-        for (String topic : record.topics()) {
+        for (String topic :
+                copies.stream().map(TopicCopy::name).filter(state::isSwitched).toList()) {
+            if (state.cutOverOf(topic).isEmpty()) {
+                problems.add("the pending messages of topic " + topic
+                        + " cannot be checked, because the first topic of its cut-over was deleted with the record");
+            }
             source.settingsOf(topic).forEach((broker, settings) -> {
                 if (!settings.isSealed()) {
                     problems.add("topic " + topic + " is not sealed on broker " + broker

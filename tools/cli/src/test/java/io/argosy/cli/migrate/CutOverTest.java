@@ -336,6 +336,24 @@ final class CutOverTest extends MigrationFixture {
         assertThat(b().topics.get(unrelated)).isEqualTo(SourceTopic.of(unrelated, 1));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletionOfAnOpenTopicHidesNoProblemOfTheOthers(boolean hasTheRecord) {
+        String other = (hasTheRecord ? "a-" : "z-") + topic;
+        a().create(topic, 1).create(other, 1).commit(group, topic, 0, 0);
+        a().commit(group, other, 0, 0);
+        a().addPending(PendingItem.Kind.DELAYED, site.clock().millis(), other, 0, "", "due");
+        follow();
+        cutOver();
+
+        site.run("topic delete --permanent --yes", other).assertSucceeded();
+        a().create(topic, 1);
+
+        assertThat(verify().problems())
+                .hasSize(hasTheRecord ? 2 : 1)
+                .anyMatch(problem -> problem.contains(topic + " is not sealed"));
+    }
+
     @Test
     void retentionMustKeepUnreadMessagesForADay() {
         a().create(topic, 1)

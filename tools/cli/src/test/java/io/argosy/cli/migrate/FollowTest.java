@@ -96,6 +96,17 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void abandonedCopyLeavesNoTraceInTheNextOne() {
+        a().create(topic, 1).send(topic, 0, message -> message.id(topic));
+        follow();
+        abandon();
+        follow();
+        cutOver();
+
+        assertThat(site.run("message explain", topic).assertSucceeded().out()).containsOnlyOnce("stored in");
+    }
+
+    @Test
     void mergedBrokersKeepTheOrderOfTheirQueues() {
         mapping = BrokerMapping.of("a,b=g2");
         a().create(topic, 2).send(topic, 1, 1);
