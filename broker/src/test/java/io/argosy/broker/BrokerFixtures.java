@@ -97,6 +97,21 @@ public final class BrokerFixtures {
     /** Returns the view of a topic with default settings, except for the policy for a full log. */
     public static TopicView topicView(
             String name, int topicId, int queueCount, Duration retention, FullLogPolicy whenFull) {
+        return topicView(name, topicId, queueCount, retention, whenFull, TopicPermission.READ_WRITE);
+    }
+
+    /** Returns the view of a topic with default settings, except for its permission. */
+    public static TopicView topicView(String name, int topicId, int queueCount, TopicPermission permission) {
+        return topicView(name, topicId, queueCount, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, permission);
+    }
+
+    private static TopicView topicView(
+            String name,
+            int topicId,
+            int queueCount,
+            Duration retention,
+            FullLogPolicy whenFull,
+            TopicPermission permission) {
         return new TopicView(
                 name,
                 topicId,
@@ -104,7 +119,7 @@ public final class BrokerFixtures {
                 retention,
                 whenFull,
                 TopicType.NORMAL,
-                TopicPermission.READ_WRITE,
+                permission,
                 0,
                 0,
                 RetentionGracePeriod.NONE,

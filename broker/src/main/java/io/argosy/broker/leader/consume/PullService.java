@@ -145,7 +145,7 @@ final class PullService implements PullByOffsetApi {
                 completion.reject(TopicAccessChecker.notFound(topic.name()));
             } else if (hasMessages()) {
                 unpark();
-                access.revokedPermission(context, topic.name(), group).ifPresentOrElse(completion::reject, this::read);
+                access.readErrorAfterWait(context, topic.name(), group).ifPresentOrElse(completion::reject, this::read);
             } else {
                 shared.term().whenLeading(this::awaitAppend, () -> {
                     unpark();

@@ -249,7 +249,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         if (parked) {
             Optional<BrokerError> lost =
-                    shared.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
+                    shared.dependencies().topicAccess().readErrorAfterWait(context, topic.name(), group);
             if (lost.isPresent()) {
                 unpark();
                 memory.release();

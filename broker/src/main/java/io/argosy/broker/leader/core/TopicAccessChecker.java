@@ -77,7 +77,9 @@ public record TopicAccessChecker(
         authorizer.require(caller, action, Resource.TOPIC, name);
         // This check of the topic's read and write switches must follow the permission check. Otherwise its error would
         // reveal to an unauthorized client that the topic exists.
-        topic.ifPresent(found -> requireTopicAllows(found, use));
+        topic.flatMap(found -> closedTopicError(found, use)).ifPresent(rejection -> {
+            throw rejection;
+        });
         return topic;
     }
 
@@ -89,7 +91,13 @@ public record TopicAccessChecker(
                         caller, AccessPermission.forAction(Action.KAFKA_CREATE, Resource.TOPIC, topic)));
     }
 
-    /** Rechecks a consumer's permissions after a long poll, and returns the error if one was revoked. */
+    /** Returns why a consumer may no longer read after a long poll: its permissions or those of the topic changed. */
+    public Optional<BrokerError> readErrorAfterWait(Caller caller, String topic, String group) {
+        return revokedPermission(caller, topic, group)
+                .or(() -> topics.topic(topic).flatMap(current -> closedTopicError(current, Use.READ)));
+    }
+
+    /** Rechecks a consumer's permissions, and returns the error if one was revoked. */
     public Optional<BrokerError> revokedPermission(Caller caller, String topic, String group) {
         try {
             authorizer.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
@@ -187,20 +195,22 @@ public record TopicAccessChecker(
         return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));
     }
 
-    private static void requireTopicAllows(TopicView topic, Use use) {
+    private static Optional<BrokerError> closedTopicError(TopicView topic, Use use) {
         boolean open = switch (use) {
             case READ -> topic.clientPermission().mayRead();
             case WRITE -> topic.clientPermission().mayWrite();
             case ACKNOWLEDGE, LOOK_UP -> true;
         };
-        if (!open && topic.isImporting()) {
-            throw BrokerError.temporarilyForbidden("topic " + topic.name()
-                    + " is being copied from RocketMQ; 'argosy migrate rocketmq cut-over' opens it");
+        if (open) {
+            return Optional.empty();
         }
-        if (!open) {
-            throw BrokerError.temporarilyForbidden("topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
-                    + " no messages: its permission is "
-                    + topic.permission().name().toLowerCase(Locale.ROOT));
+        if (topic.isImporting()) {
+            return Optional.of(BrokerError.temporarilyForbidden("topic " + topic.name()
+                    + " is being copied from RocketMQ; 'argosy migrate rocketmq cut-over' opens it"));
         }
+        return Optional.of(
+                BrokerError.temporarilyForbidden("topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
+                        + " no messages: its permission is "
+                        + topic.permission().name().toLowerCase(Locale.ROOT)));
     }
 }

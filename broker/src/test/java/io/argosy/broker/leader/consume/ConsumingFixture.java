@@ -27,6 +27,7 @@ import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -113,6 +114,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     Optional<Set<MessageFilter>> filtersOfOtherClients = Optional.of(Set.of());
 
     boolean permissionsRevoked;
+    TopicPermission topicPermission = TopicPermission.READ_WRITE;
 
     private final ResourceAuthorizer authorizer = (caller, action, resource, name) -> !permissionsRevoked;
 
@@ -610,7 +612,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     @Override
     public Optional<TopicView> topic(int topicId) {
         return topicExists && topicId == currentTopicId
-                ? Optional.of(topicView("topic", currentTopicId, queueCount, java.time.Duration.ofDays(3)))
+                ? Optional.of(topicView("topic", currentTopicId, queueCount, topicPermission))
                 : Optional.empty();
     }
 
