@@ -38,11 +38,12 @@ final class ErrorTextArchitectureTest {
             "tools/cli",
             "benchmarks");
 
-    /** The methods that read an error of a library, an application or the operating system. */
+    /** The methods that read an error of a library, an application, another system or the operating system. */
     private static final Set<String> FOREIGN_ERRORS = Set.of(
             "ErrorExplanations.explainTransportError",
             "ErrorExplanations.connectFailureReason",
             "S3Store.toIoException",
+            "SourceResponses.isDenied",
             "ConsumerFailureText.failureKindOf");
 
     /** The methods that match an identifier or an input format with spaces, or escape a message, or log it only once. */

@@ -1,6 +1,7 @@
 package io.argosy.cli.migrate;
 
 import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.migrate.plan.PlanCommand;
 import picocli.CommandLine.Command;
 
 /** {@code argosy migrate rocketmq}: the steps of a migration from RocketMQ. */
@@ -9,6 +10,7 @@ import picocli.CommandLine.Command;
         description =
                 "Moves a running RocketMQ cluster to Argosy. Every message keeps its queue, offset, ID and store time.",
         subcommands = {
+            PlanCommand.class,
             FollowCommand.class,
             StatusCommand.class,
             CutOverCommand.class,

@@ -147,7 +147,7 @@ final class ExpectedDeliveries {
                             if (Arrays.binarySearch(sortedIdentities, identity) < 0) {
                                 unknown.computeIfAbsent(identity, first -> new ArrayList<>())
                                         .add(new UnexpectedArrival(queue, record.queueOffset(), record.id()));
-                                bornTimes.add(record.bornMillis());
+                                bornTimes.add(Math.min(record.bornMillis(), record.storeMillis()));
                             }
                         },
                         (at, gap) ->

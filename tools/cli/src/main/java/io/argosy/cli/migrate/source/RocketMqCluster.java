@@ -87,6 +87,13 @@ public final class RocketMqCluster implements SourceCluster {
                 addBrokers(Retries.run(access.patience(), "list the brokers", CHECK_ADDRESS, nameServers::allBrokers)));
     }
 
+    /** Returns the users of each broker that has any. RocketMQ 5 shows them only to an administrator. */
+    public List<SourceUsers> users() {
+        return addBrokers(Map.of()).values().stream()
+                .flatMap(broker -> SourceUsers.read(broker).stream())
+                .toList();
+    }
+
     @Override
     public List<String> producerOrder(String topic) {
         RemotingJson route = Retries.run(

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
@@ -135,7 +136,7 @@ public final class NetworkNamespace implements InvocationInterceptor {
             method.invoke(constructor.newInstance(), paths);
         } catch (InvocationTargetException e) {
             System.err.println(FAILURE_MARK);
-            e.printStackTrace();
+            Objects.requireNonNullElse(e.getCause(), e).printStackTrace();
             Runtime.getRuntime().halt(1);
         }
         Runtime.getRuntime().halt(0);

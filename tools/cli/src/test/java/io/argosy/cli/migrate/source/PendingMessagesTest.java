@@ -1,0 +1,277 @@
+package io.argosy.cli.migrate.source;
+
+import static io.argosy.cli.migrate.source.RealRocketMqSourceTest.describe;
+import static io.argosy.cli.migrate.source.SystemTopics.HALF_MESSAGES;
+import static io.argosy.cli.migrate.source.SystemTopics.TIMERS;
+import static io.argosy.cli.migrate.source.SystemTopics.TRANSACTION_OUTCOMES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.cli.migrate.source.PendingMessages.Scan;
+import io.argosy.server.remoting.StoredRemotingMessageBuilder;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class PendingMessagesTest {
+
+    private static final SourceQueue JOBS = new SourceQueue("jobs", 0);
+    private static final SourceQueue TEN_SECONDS = new SourceQueue(SystemTopics.DELAY_LEVELS, 1);
+    private static final SourceQueue RETRIES = new SourceQueue("%RETRY%workers", 0);
+    private static final SourceQueue POP_RETRIES = new SourceQueue("%RETRY%workers_jobs", 0);
+    private static final SourceQueue REVIVE = new SourceQueue("rmq_sys_REVIVE_LOG_C", 0);
+
+    private final FakeRocketMq rocketMq = new FakeRocketMq();
+    private final SourceCluster source = RocketMqCluster.open(rocketMq.access());
+    private final SourceBroker broker = source.brokers().firstEntry().getValue();
+    private final PendingMessages pending = broker.pending(Set.of("jobs"), Set.of("workers"));
+    private String checkpoint = "";
+    private Map<SourceQueue, Long> ends = Map.of();
+
+    PendingMessagesTest() throws IOException {}
+
+    @AfterEach
+    void stop() throws IOException {
+        source.close();
+        rocketMq.close();
+    }
+
+    private Scan cutOver() {
+        checkpoint = pending.checkpoint();
+        ends = Map.of(JOBS, broker.bounds(JOBS).end());
+        return scanAgain();
+    }
+
+    private Scan scanAgain() {
+        return pending.scan(checkpoint, ends);
+    }
+
+    /** Appends a record whose ID is its body. */
+    private void store(SourceQueue queue, String body, long storeMillis, String... properties) {
+        rocketMq.append(queue, message -> with(message.id(body).body(body).storeMillis(storeMillis), properties));
+    }
+
+    private static StoredRemotingMessageBuilder with(StoredRemotingMessageBuilder message, String... properties) {
+        for (String property : properties) {
+            String[] pair = property.split("=", 2);
+            message.property(pair[0], pair[1]);
+        }
+        return message;
+    }
+
+    private void delay(String body, long storeMillis) {
+        store(TEN_SECONDS, body, storeMillis, "REAL_TOPIC=jobs", "REAL_QID=0");
+    }
+
+    private void timer(String body, long slot, String property) {
+        store(TIMERS, body, 1, "REAL_TOPIC=jobs", "REAL_QID=0", "TIMER_OUT_MS=" + slot, property);
+    }
+
+    /** RocketMQ's issue 1934: a new DLedger leader starts from older delay offsets, and delivers messages again. */
+    @Test
+    void delayedMessageThatAnOldMasterDeliveredIsNotPending() {
+        delay("before-offset", 100_000);
+        delay("delivered", 101_000);
+        delay("waiting", 102_000);
+        store(JOBS, "before-offset", 110_000);
+        store(JOBS, "delivered", 111_000);
+        for (int i = 0; i < 500; i++) {
+            store(JOBS, "ordinary", 111_500);
+        }
+        rocketMq.setDelayOffset(2, 1);
+
+        assertThat(describe(cutOver())).containsExactly("DELAYED jobs 0  waiting");
+        assertThat(scanAgain().items().get(0).dueMillis()).isEqualTo(112_000);
+
+        List.of("before-offset", "delivered", "waiting", "intruder").forEach(body -> store(JOBS, body, 120_000));
+        rocketMq.setDelayOffset(2, 3);
+        assertThat(describe(scanAgain())).containsExactly("DELAYED jobs 0  waiting");
+        assertThat(scanAgain().unexpectedArrivals())
+                .containsExactly(new PendingMessages.UnexpectedArrival(JOBS, 505, "intruder"));
+    }
+
+    @Test
+    void repeatedIdHidesOnlyAsManyMessagesAsWereDelivered() {
+        delay("twin", 100_000);
+        delay("twin", 100_000);
+        store(TEN_SECONDS, "other-body", 100_000, "REAL_TOPIC=jobs", "REAL_QID=0", "UNIQ_KEY=twin");
+        timer("timer-twin", 500_000, "TAGS=a");
+        timer("timer-twin", 500_000, "TAGS=a");
+        store(JOBS, "twin", 110_000);
+
+        Scan scan = cutOver();
+
+        assertThat(describe(scan))
+                .containsExactly(
+                        "DELAYED jobs 0  twin",
+                        "DELAYED jobs 0  other-body",
+                        "TIMER jobs 0  timer-twin",
+                        "TIMER jobs 0  timer-twin");
+        assertThat(scan.items()).extracting(PendingItem::sortKey).doesNotHaveDuplicates();
+    }
+
+    /** RocketMQ's issues 7991 and 9945: a recall can precede a rolled copy, and its key has two formats. */
+    @Test
+    void recallCancelsItsTimerInAnyOrderAndWithBothKeys() {
+        timer("a", 500_000, "TAGS=a");
+        timer("recall", 500_000, "TIMER_DEL_UNIQKEY=a");
+        timer("a", 500_000, "TIMER_ROLL_TIMES=1");
+        timer("recall", 500_000, "TIMER_DEL_UNIQKEY=jobs+b");
+        timer("b", 500_000, "TIMER_ROLL_TIMES=2");
+        timer("b", 600_000, "TAGS=same ID in another slot");
+        timer("c", 700_000, "TAGS=c");
+        timer("recall", 700_000, "TIMER_DEL_UNIQKEY=others+c");
+        rocketMq.setTimerCheckpoint(200_000, 8);
+
+        assertThat(describe(cutOver())).containsExactly("TIMER jobs 0  b", "TIMER jobs 0  c");
+
+        timer("recall", 700_000, "TIMER_DEL_UNIQKEY=c");
+        store(JOBS, "a", 501_000);
+        assertThat(describe(scanAgain())).containsExactly("TIMER jobs 0  b");
+        assertThat(scanAgain().unexpectedArrivals()).isEmpty();
+    }
+
+    @Test
+    void timerKeepsItsSortKeyWhenItIsRolledAndItsOriginalIsDeleted() {
+        timer("delivered", 100_000, "TAGS=a");
+        timer("absolute", 500_000, "TIMER_DELIVER_MS=500250");
+        timer("relative", 500_000, "TIMER_DELAY_SEC=400");
+        timer("overdue-outside-wheel", 150_000, "TAGS=a");
+        rocketMq.setTimerCheckpoint(200_000, 3);
+        Scan first = cutOver();
+        assertThat(first.items()).extracting(PendingItem::dueMillis).containsExactly(151_000L, 500_250L, 501_000L);
+
+        store(TIMERS, "relative", 2, "REAL_TOPIC=jobs", "REAL_QID=0", "TIMER_OUT_MS=500000", "TIMER_ROLL_TIMES=1");
+        for (int repeats = 0; repeats < 2; repeats++) {
+            store(
+                    TIMERS,
+                    "absolute",
+                    2,
+                    "REAL_TOPIC=jobs",
+                    "REAL_QID=0",
+                    "TIMER_OUT_MS=500000",
+                    "TIMER_DELIVER_MS=500250",
+                    "TIMER_ROLL_TIMES=1");
+        }
+        List<String> keys = first.items().stream().map(PendingItem::sortKey).toList();
+        assertThat(scanAgain().items()).extracting(PendingItem::sortKey).isEqualTo(keys);
+        rocketMq.deleteBefore(TIMERS, 3);
+        assertThat(scanAgain().items()).extracting(PendingItem::sortKey).isEqualTo(keys);
+        assertThat(describe(scanAgain()))
+                .isEqualTo(List.of(
+                        "TIMER jobs 0  overdue-outside-wheel", "TIMER jobs 0  absolute", "TIMER jobs 0  relative"));
+    }
+
+    @Test
+    void retryThatIsBothWaitingAndUnreadCountsOnce() {
+        store(new SourceQueue("%DLQ%workers", 0), "dead", 1, "RETRY_TOPIC=%RETRY%workers_jobs");
+        for (String body : List.of("read", "unread", "waiting")) {
+            store(TEN_SECONDS, body, 100_000, "REAL_TOPIC=%RETRY%workers", "REAL_QID=0", "RETRY_TOPIC=jobs");
+        }
+        store(TEN_SECONDS, "foreign", 100_000, "REAL_TOPIC=%RETRY%others", "REAL_QID=0", "RETRY_TOPIC=jobs");
+        store(RETRIES, "read", 110_001, "RETRY_TOPIC=jobs");
+        store(RETRIES, "unread", 110_001, "RETRY_TOPIC=jobs");
+        rocketMq.commitOffset("workers", RETRIES, 1);
+        rocketMq.putTopic(SourceTopic.of(RETRIES.topic(), 1).sealed());
+
+        assertThat(describe(cutOver()))
+                .containsExactly(
+                        "RETRY jobs -1 workers waiting",
+                        "RETRY jobs -1 workers unread",
+                        "DEAD_LETTER jobs -1 workers dead");
+    }
+
+    @Test
+    void popMessageIsPendingUntilItIsAcknowledgedOrRevived() {
+        List.of("in-bitmap", "acknowledged", "filtered", "in-batch", "revived", "held")
+                .forEach(body -> store(JOBS, body, 1));
+        String delivery = "\"c\":\"workers\",\"t\":\"jobs\",\"q\":0,\"so\":0,\"pt\":300000";
+        String received = "{" + delivery + ",\"it\":5000,\"n\":5,\"bm\":1,\"d\":[0,1,3,4,5]}";
+        store(TIMERS, received, 1, "REAL_TOPIC=" + REVIVE.topic(), "TAGS=ck", "TIMER_OUT_MS=303000");
+        store(REVIVE, received, 1, "TAGS=ck");
+        store(REVIVE, "{" + delivery + ",\"ao\":1}", 1, "TAGS=ack");
+        store(
+                TIMERS,
+                "{" + delivery + ",\"aol\":[3]}",
+                1,
+                "REAL_TOPIC=" + REVIVE.topic(),
+                "TAGS=bAck",
+                "TIMER_OUT_MS=304000");
+        rocketMq.append(
+                POP_RETRIES,
+                message -> message.id("revived")
+                        .body("revived")
+                        .storeMillis(307_000)
+                        .reconsumeTimes(1));
+
+        assertThat(describe(cutOver()))
+                .containsExactly("POP_UNACKNOWLEDGED jobs 0 workers held", "POP_RETRY jobs -1 workers revived");
+
+        rocketMq.append(POP_RETRIES, message -> message.id("held").body("held").reconsumeTimes(1));
+        assertThat(scanAgain().unexpectedArrivals()).isEmpty();
+    }
+
+    @Test
+    void corruptPendingRecordStopsTheScanUnlessItIsSkipped() {
+        delay("corrupt", 100_000);
+        delay("intact", 100_000);
+        rocketMq.corrupt(TEN_SECONDS, 0);
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("offset 0 of queue 1 of topic 'SCHEDULE_TOPIC_XXXX'", "'broker-a'", "--skip");
+        List<Long> skipped = new ArrayList<>();
+        assertThat(describe(pending.scan(checkpoint, ends, (queue, gap) -> skipped.add(gap.offset()))))
+                .containsExactly("DELAYED jobs 0  intact");
+        assertThat(skipped).containsExactly(0L);
+    }
+
+    @Test
+    void transactionsAreReadFromTheCheckersOffsetsAndThenIncrementally() {
+        for (int i = 0; i < 1000; i++) {
+            half("history-" + i);
+        }
+        half("copied");
+        half("copied");
+        half("committed");
+        half("open");
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1001);
+        assertThat(openIds()).containsExactly("copied", "committed", "open");
+
+        store(TRANSACTION_OUTCOMES, "1000,1002,", 1);
+        assertThat(openIds()).containsExactly("open");
+
+        // The checker has given up.
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1004);
+        assertThat(openIds()).isEmpty();
+        assertThat(rocketMq.requests())
+                .filteredOn(request -> request.code() == 11)
+                .hasSize(3);
+    }
+
+    private void half(String body) {
+        store(HALF_MESSAGES, body, 1, "REAL_TOPIC=jobs", "REAL_QID=0");
+    }
+
+    private List<String> openIds() {
+        return pending.openTransactions().stream()
+                .map(PendingMessages.OpenTransaction::messageId)
+                .toList();
+    }
+
+    @Test
+    void stateInRocksDbAndASharedRetryTopicAreUnsupported() {
+        assertThat(pending.unsupported()).isEmpty();
+        rocketMq.set("timerRocksDBEnable", "true");
+        rocketMq.putGroup("workers_jobs", "");
+        rocketMq.commitOffset("workers", POP_RETRIES, 0);
+
+        assertThat(pending.unsupported())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("timerRocksDBEnable=false"),
+                        second -> assertThat(second).contains("'workers' and 'workers_jobs'"));
+    }
+}
