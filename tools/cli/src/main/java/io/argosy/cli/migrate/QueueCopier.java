@@ -6,6 +6,7 @@ import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.Collections;
 import java.util.List;
@@ -138,7 +139,16 @@ final class QueueCopier {
         }
         return response.getInvalidIndex() > 0
                 ? store(usable.subList(0, response.getInvalidIndex()))
-                : skip(List.of(SourceMessage.unusable(usable.get(0).raw(), response.getInvalidReason())));
+                : skip(List.of(SourceMessage.unusable(usable.get(0).raw(), withRemedy(response.getInvalidReason()))));
+    }
+
+    /** RocketMQ accepts remoting messages without a message group in a FIFO topic, and a normal topic keeps them. */
+    private String withRemedy(String reason) {
+        if (queue.part().info().getType() != TopicType.TOPIC_TYPE_FIFO) {
+            return reason;
+        }
+        return reason
+                + ". To copy the topic as a normal one, abandon the copy, create the topic in Argosy, and follow it again";
     }
 
     private boolean skip(List<SourceMessage> messages) {

@@ -107,6 +107,20 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void fifoTopicWithoutMessageGroupsCanBeCopiedAsANormalTopic() {
+        a().create(topic, 1).send(topic, 0, 1);
+        a().updateTopic(new SourceTopic(
+                topic, SourceTopic.Kind.USER, 1, 1, 6, "SINGLE_TAG", 0, false, Map.of("message.type", "FIFO")));
+        assertThatThrownBy(this::follow).hasMessageContainingAll("message group", "create the topic in Argosy");
+
+        abandon();
+        site.run("topic create --queues 1 --broker-group g1", topic).assertSucceeded();
+        follow();
+
+        assertThat(status().copied()).isOne();
+    }
+
+    @Test
     void mergedBrokersKeepTheOrderOfTheirQueues() {
         mapping = BrokerMapping.of("a,b=g2");
         a().create(topic, 2).send(topic, 1, 1);
