@@ -27,10 +27,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,8 +77,9 @@ final class RealMigrationTest {
         }
     }
 
-    /** With the two kills of the cut-over, these are 20. */
+    /** With the two kills of the cut-over, these are 20. Six DLedger replicas keep two cores busy even when idle. */
     @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void twoDledgerGroupsAreMigratedThroughTwentyKills(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         List<Victim> victims = new ArrayList<>();
