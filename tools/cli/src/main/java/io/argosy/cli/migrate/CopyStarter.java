@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /** Begins the copy of a topic: creates its parts or takes over empty ones, closes them to clients, and stores the layout. */
 record CopyStarter(Migration migration, BrokerMapping mapping, String nameServers) {
 
-    /** What {@link #begin} will do. */
+    /** The topic and the layout that {@link #begin} creates. */
     record Start(CreateTopicRequest topic, CopyLayout layout) {}
 
     /** Runs all checks, and changes nothing. */

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What Argosy has stored about all migrations, as of one request to each broker group. */
+/** The stored state of all migrations, as of one request to each broker group. */
 final class MigrationState {
 
     private final Map<String, List<TargetTopic>> partsByTopic = new TreeMap<>();

@@ -100,7 +100,7 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
         }
         QueueRead.Gap gap = read.gap()
                 .orElseThrow(() -> CommandFailure.failed(
-                        queue.origin() + " ends at offset " + read.end() + ", but its copy goes on to " + end));
+                        queue.origin() + " ends at offset " + read.end() + ", but its copy continues to " + end));
         if (gap.kind() == QueueRead.Gap.Kind.DELETED) {
             return gap.nextOffset();
         }

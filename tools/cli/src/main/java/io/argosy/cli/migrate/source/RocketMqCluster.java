@@ -123,7 +123,7 @@ public final class RocketMqCluster implements SourceCluster {
         return fixedOrder.isEmpty() ? List.copyOf(hosts) : parseOrder(topic, fixedOrder.get(), hosts, routed);
     }
 
-    /** Producers use the queue counts of {@code orderTopicConf}, whatever the brokers have. */
+    /** Producers use the queue counts of {@code orderTopicConf}, even if those of the brokers differ. */
     private static List<String> parseOrder(String topic, String text, Set<String> hosts, Map<String, Long> routed) {
         List<String> order = new ArrayList<>();
         boolean matches = true;

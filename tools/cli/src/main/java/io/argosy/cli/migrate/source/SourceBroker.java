@@ -42,7 +42,7 @@ public interface SourceBroker {
 
     List<Consumer> consumers(String group);
 
-    /** Returns the offsets of a queue, also if its topic is sealed. A queue without messages ever has 0 and 0. */
+    /** Returns the offsets of a queue, even if its topic is sealed. Both are 0 if the queue never had a message. */
     Bounds bounds(SourceQueue queue);
 
     /**
