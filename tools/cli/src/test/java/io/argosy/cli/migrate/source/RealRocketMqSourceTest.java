@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -167,7 +168,7 @@ final class RealRocketMqSourceTest {
     private static void checkAttributesAndOrder(RealRocketMq rocketMq, SourceCluster source) throws IOException {
         rocketMq.createTopic("fifo", 3, "message.type=FIFO", "queue.type=SimpleCQ");
         SourceBroker broker = source.brokers().firstEntry().getValue();
-        SourceTopic fifo = broker.topics().get("fifo");
+        SourceTopic fifo = settingsOf(broker, "fifo");
         assertThat(fifo.isFifo()).isTrue();
         seal(broker, fifo);
         broker.updateTopic(SourceTopic.decode(fifo.encode()));
@@ -250,14 +251,14 @@ final class RealRocketMqSourceTest {
 
         PendingMessages pending = broker.pending(Set.of("jobs"), Set.of("workers", "poppers"));
         assertThat(pending.unsupported()).isEmpty();
-        broker.updateTopic(broker.topics().get("jobs").sealed());
-        broker.updateTopic(broker.topics().get(retries.topic()).sealed());
+        broker.updateTopic(settingsOf(broker, "jobs").sealed());
+        broker.updateTopic(settingsOf(broker, retries.topic()).sealed());
         String checkpoint = pending.checkpoint();
-        Map<SourceQueue, Long> ends = new TreeMap<>();
-        List.of(new SourceQueue("jobs", 0), jobs)
-                .forEach(queue -> ends.put(queue, broker.bounds(queue).end()));
+        SourceQueue otherJobs = new SourceQueue("jobs", 0);
+        long end = broker.bounds(jobs).end();
+        Map<SourceQueue, Long> ends = Map.of(otherJobs, broker.bounds(otherJobs).end(), jobs, end);
         readAll(broker, jobs).stream()
-                .filter(copied -> copied.queueOffset() < ends.get(jobs))
+                .filter(copied -> copied.queueOffset() < end)
                 .forEach(copied -> racing.remove(copied.body().toStringUtf8()));
         racing.forEach(body -> expected.add((body.equals("soon") ? "DELAYED" : "TIMER") + " jobs 1  " + body));
 
@@ -266,9 +267,9 @@ final class RealRocketMqSourceTest {
         List<String> keys = scan.items().stream().map(PendingItem::sortKey).toList();
         assertThat(keys).isSorted().doesNotHaveDuplicates();
 
-        await().until(() -> broker.bounds(jobs).end() >= ends.get(jobs) + racing.size());
+        await().until(() -> broker.bounds(jobs).end() >= end + racing.size());
         await().until(() ->
-                broker.replicasWithout(List.of(broker.topics().get("jobs"))).isEmpty());
+                broker.replicasWithout(List.of(settingsOf(broker, "jobs"))).isEmpty());
         disturbance.run();
         PendingMessages.Scan later =
                 broker.pending(Set.of("jobs"), Set.of("workers", "poppers")).scan(checkpoint, ends);
@@ -367,6 +368,10 @@ final class RealRocketMqSourceTest {
                 Optional.empty(),
                 Optional.of(new SourceAccess.Tls(Optional.empty(), insecure)),
                 Duration.ofMinutes(1));
+    }
+
+    private static SourceTopic settingsOf(SourceBroker broker, String topic) {
+        return Objects.requireNonNull(broker.topics().get(topic));
     }
 
     private static void seal(SourceBroker broker, SourceTopic topic) {
