@@ -7,6 +7,7 @@ import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,7 +46,7 @@ final class RecordFetch {
     private final long[] offsets;
     private final Map<Integer, StoredRemotingMessage> records = new HashMap<>();
     private final Map<Integer, Gap> gaps = new HashMap<>();
-    private boolean pullable = true;
+    private boolean pullable;
     private long bytes;
     private int firstOpen;
 
@@ -59,6 +60,8 @@ final class RecordFetch {
         this.channel = channel;
         this.queue = queue;
         this.offsets = offsets;
+        // With ACL 2.0, only its own consumer group may pull a retry topic, and no consumer group that of POP.
+        this.pullable = !queue.topic().startsWith(ResourceNames.RETRY_PREFIX);
     }
 
     /** Returns the records before the first gap, or fewer once it has fetched {@code maxBytes}. */

@@ -91,7 +91,7 @@ final class RealRocketMqPlanTest {
         rocketMq.createTopic("secret", 1);
         try (RocketMqRequests requests = rocketMq.requests("broker-a")) {
             requests.createGroup("billing", "\"retryMaxTimes\":4");
-            requests.send(ORDERS, "first");
+            requests.sendBack("billing", requests.send(ORDERS, "first").commitLogOffset(), 1);
             requests.send(ORDERS, "later", "DELAY=18");
             requests.send(PRIVATE, "hidden");
         }
@@ -131,10 +131,14 @@ final class RealRocketMqPlanTest {
                             List.of(SourceTopic.of("orders", 2).sealed()))
                     .isEmpty());
             assertThat(broker.read(ORDERS, 0, 10).messages()).hasSize(1);
+            await().until(() ->
+                    broker.bounds(new SourceQueue("%RETRY%billing", 0)).end() == 1);
             var pending = broker.pending(Set.of("orders"), Set.of("billing"));
             assertThat(pending.openTransactions()).isEmpty();
             var scan = pending.scan(pending.checkpoint(), Map.of(ORDERS, 1L));
-            assertThat(scan.load(scan.items())).hasSize(1);
+            assertThat(scan.load(scan.items()))
+                    .as("the delayed message and the retry")
+                    .hasSize(2);
             broker.updateTopic(SourceTopic.of("orders", 2));
         }
     }
