@@ -65,6 +65,10 @@ final class PlainAclFile {
             mapping.getValue()
                     .forEach(pair -> members.put(
                             convert(pair.getKeyNode(), DEPTH_MAX).toString(), convert(pair.getValueNode(), depth + 1)));
+            // An ignored merge key could drop a deny rule.
+            CommandFailure.throwUsageErrorIf(
+                    members.containsKey("<<"),
+                    "--plain-acl does not support YAML's merge key '<<'; write each account in full in your copy");
             return new RemotingJson(members);
         }
         return List.of();

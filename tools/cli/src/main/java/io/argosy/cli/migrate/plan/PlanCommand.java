@@ -97,6 +97,8 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
         if (brokers.size() > 1) {
             outputOptions.printNote("note: the plan needs broker groups named " + String.join(", ", brokers)
                     + "; for other names, pass --map here and to 'follow'");
+        } else {
+            outputOptions.printNote("note: if Argosy has several broker groups, pass --map here and to 'follow'");
         }
         return brokers.size() > 1;
     }

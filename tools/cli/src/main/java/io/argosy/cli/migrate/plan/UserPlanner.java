@@ -78,9 +78,9 @@ final class UserPlanner {
         if (user.disabled()) {
             entry.put("disabled", true);
         }
-        if (user.superuser()) {
-            entry.put("superuser", true);
-        } else {
+        // Otherwise a superuser of the same name in Argosy would keep its rights, with this user's secret.
+        entry.put("superuser", user.superuser());
+        if (!user.superuser()) {
             permissionsOf(user).forEach(entry.putArray("permissions")::add);
             widensDeadLetterAccess |= !user.grants().contains(new Grant(Action.SUBSCRIBE, Resource.TOPIC, "", true))
                     && user.grants().stream()

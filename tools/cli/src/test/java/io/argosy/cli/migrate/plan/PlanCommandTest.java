@@ -201,6 +201,7 @@ final class PlanCommandTest {
                         "manage group:billing",
                         "publish topic:orders-*",
                         "subscribe group:billing");
+        assertThat(plan.at("/config/users/app/superuser").toString()).isEqualTo("false");
         assertThat(plan.at("/config/users/app/disabled").asBoolean()).isTrue();
         assertThat(plan.at("/config/users/root/superuser").asBoolean()).isTrue();
         assertThat(plan.get("omitted").findValuesAsText("name"))
@@ -217,6 +218,11 @@ final class PlanCommandTest {
                 .assertFailed(3, "no RocketMQ name server responds");
         plan("--from-access-key admin").assertFailed(2, "--from-secret-key-file");
         plan("--from-cluster Other").assertFailed(2, "none is named 'Other'");
+        Path merged = Files.writeString(
+                directory.resolve("merged.yml"),
+                "accounts:\n- &base {accessKey: a, topicPerms: [payroll=DENY]}\n- {<<: *base, accessKey: b}\n");
+        plan("--plain-acl " + merged).assertFailed(2, "merge key");
+        plan("").assertSucceeded().assertErrContains("several broker groups, pass --map");
         plan("--map absent=g1").assertFailed(2, "unknown broker 'absent'");
         assertThat(plan("--plain-acl " + broken).assertExitCode(2).err())
                 .contains("not valid YAML")
