@@ -5,6 +5,7 @@ import io.argosy.cli.migrate.BrokerMapping.Part;
 import io.argosy.cli.migrate.BrokerMapping.Segment;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.Collection;
@@ -17,7 +18,7 @@ import java.util.stream.Collectors;
 record CopyStarter(Migration migration, BrokerMapping mapping, String nameServers) {
 
     /** The topic and the layout that {@link #begin} creates. */
-    record Start(CreateTopicRequest topic, CopyLayout layout) {}
+    record Start(CreateTopicRequest topic, TopicPermission permission, CopyLayout layout) {}
 
     /** Runs all checks, and changes nothing. */
     Start plan(SourceTopics source, String topic, Set<String> brokerGroups, List<TargetTopic> existing) {
@@ -51,7 +52,7 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                         + "; delete the topic with 'argosy topic delete --permanent "
                         + ShellQuoting.quoteLastArgument(topic)
                         + "', or copy only other topics")));
-        return new Start(request.build(), layout);
+        return new Start(request.build(), settings.iterator().next().clientPermission(), layout);
     }
 
     private static Optional<String> problemOf(TargetTopic part, CopyLayout layout) {
@@ -87,6 +88,9 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                     !target.begin(part, wanted.queueCount()),
                     part + " is in use, so it cannot take a copy; keep clients away from it, and delete it");
             if (part.record(CopyLayout.KEY).getVersion() == 0) {
+                if (start.permission != TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
+                    target.setPermission(part, start.permission);
+                }
                 target.store(part, part.replacement(CopyLayout.KEY, start.layout));
             }
         }

@@ -113,17 +113,18 @@ final class Follower {
         List<String> begun = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         for (String topic : names) {
-            Optional<String> obstacle = source.obstacleOf(topic);
             if (state.isSwitched(topic)) {
                 migration.notes().accept("topic " + topic + " is cut over already");
             } else if (state.copyOf(topic)
                     .filter(copy -> !copy.layout().abandoned())
                     .isPresent()) {
                 begun.add(topic);
-            } else if (obstacle.isPresent() && requested.isEmpty()) {
-                migration.notes().accept("warning: topic " + topic + " stays in RocketMQ: " + obstacle.get());
             } else {
-                missing.add(topic);
+                // An obstacle of a topic that was named fails the command when the copy begins.
+                Optional<String> obstacle = requested.isEmpty() ? source.obstacleOf(topic) : Optional.empty();
+                obstacle.ifPresentOrElse(
+                        reason -> migration.notes().accept("warning: topic " + topic + " stays in RocketMQ: " + reason),
+                        () -> missing.add(topic));
             }
         }
         begin(source, missing);

@@ -2,7 +2,9 @@ package io.argosy.cli.migrate;
 
 import io.argosy.cli.migrate.BrokerMapping.Segment;
 import io.argosy.cli.migrate.source.SourceCluster;
+import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.wire.name.ResourceNames;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -16,16 +18,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The settings of RocketMQ's topics, by broker and name, as of one request to each broker. */
-record SourceTopics(SourceCluster source, Map<String, NavigableMap<String, SourceTopic>> byBroker) {
+public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String, SourceTopic>> byBroker) {
 
-    static SourceTopics of(SourceCluster source) {
+    public static SourceTopics of(SourceCluster source) {
         Map<String, NavigableMap<String, SourceTopic>> byBroker = new ConcurrentHashMap<>();
         Workers.forEach(source.brokers().values(), broker -> byBroker.put(broker.name(), broker.topics()));
         return new SourceTopics(source, new TreeMap<>(byBroker));
     }
 
     /** Returns the names of the topics that applications have created. */
-    SortedSet<String> applicationTopics() {
+    public SortedSet<String> applicationTopics() {
         return byBroker.values().stream()
                 .flatMap(topics -> topics.values().stream())
                 .filter(SourceTopic::isOfApplications)
@@ -34,7 +36,7 @@ record SourceTopics(SourceCluster source, Map<String, NavigableMap<String, Sourc
     }
 
     /** Returns the topic's settings by broker. */
-    Map<String, SourceTopic> settingsOf(String topic) {
+    public Map<String, SourceTopic> settingsOf(String topic) {
         Map<String, SourceTopic> settings = new TreeMap<>();
         byBroker.forEach((broker, topics) -> {
             SourceTopic found = topics.get(topic);
@@ -46,7 +48,7 @@ record SourceTopics(SourceCluster source, Map<String, NavigableMap<String, Sourc
     }
 
     /** Returns why the topic cannot be copied. */
-    Optional<String> obstacleOf(String topic) {
+    public Optional<String> obstacleOf(String topic) {
         Map<String, SourceTopic> settings = settingsOf(topic);
         if (settings.isEmpty()) {
             return Optional.of("RocketMQ has no such topic");
@@ -58,17 +60,52 @@ record SourceTopics(SourceCluster source, Map<String, NavigableMap<String, Sourc
                         "RocketMQ has created it; a cut-over moves the retries and dead letters of its consumer groups");
             }
             if (each.obstacle().isPresent()) {
-                return each.obstacle();
+                return Optional.of(
+                        "on " + entry.getKey() + ", " + each.obstacle().get());
             }
             if (each.isSealed()) {
                 return Optional.of("it has no queues on broker " + entry.getKey());
             }
         }
-        return Optional.empty();
+        if (settings.values().stream().map(SourceTopic::isFifo).distinct().count() > 1) {
+            return Optional.of(
+                    "only some of its brokers have message.type=FIFO; correct that with 'mqadmin updateTopic'");
+        }
+        // Producers omit the queues of a read-only broker, so keys would change their queues in Argosy.
+        if (settings.values().stream()
+                        .map(SourceTopic::clientPermission)
+                        .distinct()
+                        .count()
+                > 1) {
+            return Optional.of(
+                    "its permission differs between its brokers; correct that with 'mqadmin updateTopicPerm',"
+                            + " or delete it from the read-only brokers");
+        }
+        return nameProblem(topic).or(() -> routeProblem(topic));
+    }
+
+    private static Optional<String> nameProblem(String topic) {
+        Optional<String> error = ResourceNames.topicNameError(topic);
+        if (error.isEmpty() && !ResourceNames.creatableBySend(topic)) {
+            return Optional.of("Argosy reserves this name");
+        }
+        return error;
+    }
+
+    private Optional<String> routeProblem(String topic) {
+        try {
+            source.producerOrder(topic);
+            return Optional.empty();
+        } catch (SourceException e) {
+            if (e.reason() != SourceException.Reason.UNSUPPORTED) {
+                throw e;
+            }
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     /** Returns the topic's queues in the order in which its producers list them. */
-    List<Segment> segmentsOf(String topic) {
+    public List<Segment> segmentsOf(String topic) {
         Map<String, SourceTopic> settings = settingsOf(topic);
         // An orderTopicConf can omit a broker that still has messages.
         return Stream.concat(source.producerOrder(topic).stream(), settings.keySet().stream())

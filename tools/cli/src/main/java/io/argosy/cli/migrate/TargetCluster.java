@@ -19,6 +19,7 @@ import io.argosy.proto.v1.ImportRecord;
 import io.argosy.proto.v1.ImportStartOffset;
 import io.argosy.proto.v1.ReadImportedRequest;
 import io.argosy.proto.v1.ReadImportedResponse;
+import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TruncateTopicRequest;
 import io.argosy.proto.v1.TruncateTopicRequest.QueueStart;
 import java.util.Collection;
@@ -85,6 +86,14 @@ final class TargetCluster {
         var request = AlterTopicRequest.newBuilder()
                 .setName(topic.name())
                 .setQueueCount(queueCount)
+                .build();
+        call(topic.brokerGroup(), stub -> stub.alterTopic(request));
+    }
+
+    void setPermission(TargetTopic topic, TopicPermission permission) {
+        var request = AlterTopicRequest.newBuilder()
+                .setName(topic.name())
+                .setPermission(permission)
                 .build();
         call(topic.brokerGroup(), stub -> stub.alterTopic(request));
     }

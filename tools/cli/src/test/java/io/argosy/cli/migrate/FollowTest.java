@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.cli.backup.Site;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.TopicPermission;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -121,6 +122,39 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
+    void readOnlyTopicStaysReadOnly() {
+        a().create(topic, 1).send(topic, 0, 1);
+        a().topics.put(topic, readOnlyTopic());
+        follow();
+        cutOver();
+
+        assertThat(part("g1").info().getPermission()).isEqualTo(TopicPermission.TOPIC_PERMISSION_READ);
+        assertThat(bodies(topic, "g1", 0)).hasSize(1);
+    }
+
+    @Test
+    void topicsWhoseKeysWouldMoveStayAndTheOthersAreCopied() {
+        String unrouted = "unrouted-" + topic;
+        String other = "other-" + topic;
+        a().create(topic, 1).create(unrouted, 1).create(other, 1);
+        b().create(topic, 1).topics.put(topic, readOnlyTopic());
+        source.topicsWithStaleOrder.add(unrouted);
+
+        follower().catchUp();
+
+        assertThat(notes)
+                .anyMatch(note -> note.contains("permission differs"))
+                .anyMatch(note -> note.contains("orderTopicConf"));
+        assertThat(target.describe(List.of(topic, unrouted, other)))
+                .map(TargetTopic::name)
+                .containsExactly(other);
+    }
+
+    private SourceTopic readOnlyTopic() {
+        return new SourceTopic(topic, SourceTopic.Kind.USER, 1, 1, 4, "SINGLE_TAG", 0, false, Map.of());
+    }
+
+    @Test
     void mergedBrokersKeepTheOrderOfTheirQueues() {
         mapping = BrokerMapping.of("a,b=g2");
         a().create(topic, 2).send(topic, 1, 1);
@@ -171,7 +205,7 @@ final class FollowTest extends MigrationFixture {
 
         follow();
 
-        assertThat(notes).anyMatch(note -> note.contains(unequal + " stays in RocketMQ: it has 4 read queues"));
+        assertThat(notes).anyMatch(note -> note.contains(unequal + " stays in RocketMQ: on a, it has 4 read queues"));
         assertThat(target.state().copyOf(topic)).isPresent();
         assertThatThrownBy(() -> follower(unequal).catchUp()).hasMessageContaining("8 write queues");
     }

@@ -7,6 +7,7 @@ import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceCluster;
 import io.argosy.cli.migrate.source.SourceConsumerGroup;
+import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.server.remoting.RemotingProperties;
@@ -15,6 +16,7 @@ import io.argosy.server.remoting.StoredRemotingMessageBuilder;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -33,6 +35,7 @@ import java.util.stream.Stream;
 /** A RocketMQ cluster in memory, whose data and faults a test sets directly. */
 final class InMemoryRocketMq implements SourceCluster {
 
+    final Set<String> topicsWithStaleOrder = new HashSet<>();
     private final NavigableMap<String, SourceBroker> brokers = new TreeMap<>();
     private final InstantSource clock;
 
@@ -62,6 +65,9 @@ final class InMemoryRocketMq implements SourceCluster {
 
     @Override
     public List<String> producerOrder(String topic) {
+        if (topicsWithStaleOrder.contains(topic)) {
+            throw new SourceException(SourceException.Reason.UNSUPPORTED, "its orderTopicConf differs from its queues");
+        }
         return brokers.keySet().stream()
                 .filter(name -> broker(name).topics.containsKey(topic))
                 .toList();

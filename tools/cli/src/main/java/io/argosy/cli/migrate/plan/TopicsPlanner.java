@@ -3,21 +3,16 @@ package io.argosy.cli.migrate.plan;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.BrokerMapping;
+import io.argosy.cli.migrate.SourceTopics;
 import io.argosy.cli.migrate.source.SourceCluster;
-import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
-import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.topic.TopicSetting;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 
-/** Translates the topics of applications. It sets no permission, because an import and its cut-over control that. */
+/** Translates the topics of applications. Their permissions are set when their copies begin. */
 final class TopicsPlanner {
 
     private static final long RETENTION_HOURS_MAX = 3660 * 24;
@@ -42,53 +37,19 @@ final class TopicsPlanner {
     }
 
     void addAll() {
-        Map<String, Map<String, SourceTopic>> topics = new TreeMap<>();
-        source.brokers()
-                .forEach((name, broker) -> broker.topics().values().stream()
-                        .filter(SourceTopic::isOfApplications)
-                        .forEach(topic -> topics.computeIfAbsent(topic.name(), first -> new TreeMap<>())
-                                .put(name, topic)));
+        SourceTopics topics = SourceTopics.of(source);
         plan.section("topics");
-        topics.forEach((name, byBroker) -> {
-            try {
-                obstacle(name, byBroker)
-                        .ifPresentOrElse(reason -> plan.omit("topic", name, reason), () -> add(name, byBroker));
-            } catch (SourceException e) {
-                if (e.reason() != SourceException.Reason.UNSUPPORTED) {
-                    throw e;
-                }
-                plan.omit("topic", name, e.getMessage());
-            }
-        });
+        for (String name : topics.applicationTopics()) {
+            topics.obstacleOf(name)
+                    .ifPresentOrElse(
+                            reason -> plan.omit("topic", name, reason),
+                            () -> add(name, topics.settingsOf(name), topics.segmentsOf(name)));
+        }
     }
 
-    private static Optional<String> obstacle(String name, Map<String, SourceTopic> byBroker) {
-        for (Map.Entry<String, SourceTopic> part : byBroker.entrySet()) {
-            Optional<String> obstacle = part.getValue().isSealed()
-                    ? Optional.of("it has no queues, as after the start of a cut-over")
-                    : part.getValue().obstacle();
-            if (obstacle.isPresent()) {
-                return Optional.of("on " + part.getKey() + ", " + obstacle.get());
-            }
-        }
-        if (byBroker.values().stream().map(SourceTopic::isFifo).distinct().count() > 1) {
-            return Optional.of(
-                    "only some of its brokers have message.type=FIFO; correct that with 'mqadmin updateTopic'");
-        }
-        return ResourceNames.topicNameError(name)
-                .or(() -> Optional.of("Argosy reserves this name")
-                        .filter(reason -> !ResourceNames.creatableBySend(name)));
-    }
-
-    private void add(String name, Map<String, SourceTopic> byBroker) {
-        List<String> order = source.producerOrder(name).stream()
-                .filter(byBroker::containsKey)
-                .toList();
-        List<BrokerMapping.Segment> segments = new ArrayList<>();
-        for (String broker : order) {
-            segments.add(new BrokerMapping.Segment(
-                    broker, Objects.requireNonNull(byBroker.get(broker)).writeQueues()));
-        }
+    private void add(String name, Map<String, SourceTopic> byBroker, List<BrokerMapping.Segment> segments) {
+        List<String> order =
+                segments.stream().map(BrokerMapping.Segment::broker).toList();
         Map<String, Integer> queuesByGroup = new LinkedHashMap<>();
         try {
             mapping.partsOf(name, segments, List.of())

@@ -1,5 +1,6 @@
 package io.argosy.cli.migrate.source;
 
+import io.argosy.proto.v1.TopicPermission;
 import io.argosy.server.remoting.RemotingJson;
 import java.util.Collections;
 import java.util.Map;
@@ -51,12 +52,13 @@ public record SourceTopic(
         return kind == Kind.USER || kind == Kind.STATIC;
     }
 
-    public boolean isReadable() {
-        return (permission & READABLE) != 0;
-    }
-
-    public boolean isWritable() {
-        return (permission & WRITABLE) != 0;
+    public TopicPermission clientPermission() {
+        return switch (permission & (READABLE | WRITABLE)) {
+            case READABLE | WRITABLE -> TopicPermission.TOPIC_PERMISSION_READ_WRITE;
+            case READABLE -> TopicPermission.TOPIC_PERMISSION_READ;
+            case WRITABLE -> TopicPermission.TOPIC_PERMISSION_WRITE;
+            default -> TopicPermission.TOPIC_PERMISSION_NONE;
+        };
     }
 
     /** Returns the attribute {@code message.type}, such as {@code NORMAL} or {@code FIFO}. RocketMQ 4 has none. */
