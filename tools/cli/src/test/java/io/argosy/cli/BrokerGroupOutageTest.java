@@ -190,8 +190,9 @@ final class BrokerGroupOutageTest {
                 .toList();
 
         assertThat(commands).containsAll(ReadOnlyCommands.NAMES);
+        // A migration's status has no partial result, because one broker group holds the state of a whole cut-over.
         assertThat(commands)
-                .filteredOn(name -> name.matches("argosy (?!profile).* (list|describe|status|show|explain)"))
+                .filteredOn(name -> name.matches("argosy (?!profile|migrate).* (list|describe|status|show|explain)"))
                 .isSubsetOf(ReadOnlyCommands.NAMES);
     }
 

@@ -163,15 +163,14 @@ final class MessageEventCollector {
         if (message.isEmpty() && !query.isVisibleTopic().test(occurrence.topicId())) {
             return false;
         }
+        if (query.topic().isEmpty()) {
+            return true;
+        }
         String topic = messages.sources()
                 .topics()
                 .topicIncludingDeleted(occurrence.topicId())
                 .map(TopicView::name)
                 .orElse("");
-        if (query.topic().isEmpty()) {
-            // A topic that was deleted permanently can have had the same message, as after an abandoned import.
-            return !topic.isEmpty();
-        }
         if (ResourceNames.isDlqTopic(topic)) {
             return query.topic().equals(property(occurrence.bytes(), DeadLetterProperties.ORIGIN_TOPIC));
         }
