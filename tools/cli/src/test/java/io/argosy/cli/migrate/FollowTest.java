@@ -97,14 +97,17 @@ final class FollowTest extends MigrationFixture {
     }
 
     @Test
-    void abandonedCopyLeavesNoTraceInTheNextOne() {
+    void historyInOneTopicOmitsAnAbandonedCopy() {
         a().create(topic, 1).send(topic, 0, message -> message.id(topic));
         follow();
         abandon();
         follow();
         cutOver();
 
-        assertThat(site.run("message explain", topic).assertSucceeded().out()).containsOnlyOnce("stored in");
+        assertThat(site.run("message explain --topic", topic, topic)
+                        .assertSucceeded()
+                        .out())
+                .containsOnlyOnce("stored in");
     }
 
     @Test
