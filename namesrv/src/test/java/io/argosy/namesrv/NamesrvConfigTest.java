@@ -68,8 +68,8 @@ final class NamesrvConfigTest {
         Map<Boolean, List<ConfigKey<?>>> bySharing = NamesrvConfig.KEYS.stream()
                 .collect(Collectors.partitioningBy(key -> brokerTable.contains(
                         ConfigDocsGenerator.renderMarkdown(List.of(key)).substring(header.length()))));
-        return ConfigDocsGenerator.renderMarkdown(bySharing.get(false))
-                + bySharing.get(true).stream()
+        return ConfigDocsGenerator.renderMarkdown(bySharing.getOrDefault(false, List.of()))
+                + bySharing.getOrDefault(true, List.of()).stream()
                         .map(key -> "`" + key.name() + "`")
                         .collect(Collectors.joining(
                                 ", ", "\nThese keys are the same as [for a broker](#broker-keys): ", ".\n"));
