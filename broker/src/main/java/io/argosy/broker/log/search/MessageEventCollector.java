@@ -422,8 +422,18 @@ final class MessageEventCollector {
                 && event.type() == EventType.WENT_BACK
                 && reader.equals(groupPositionOf(event)));
         if (lastEventType(entry, reader).filter(TERMINAL_EVENTS::contains).isEmpty()) {
-            add(entry, EventType.PASSED_OVER, reader.position, reader.group);
+            // An import resets the offsets to those that the consumer group had committed in RocketMQ.
+            EventType type = isDuringImport(entry, reader.position) ? EventType.ACKNOWLEDGED : EventType.PASSED_OVER;
+            add(entry, type, reader.position, reader.group);
         }
+    }
+
+    private boolean isDuringImport(LogEntry entry, QueuePosition position) {
+        return messages.sources()
+                .topics()
+                .topicIncludingDeleted(position.topicId())
+                .filter(topic -> entry.index() < topic.importEndIndex())
+                .isPresent();
     }
 
     /** Returns the consumer group's last event for the message, up to and including the given log entry. */

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.ImportedMessage;
 import io.argosy.proto.v1.ReadImportedRequest;
 import io.argosy.proto.v1.ReadImportedResponse;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -130,7 +131,10 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
                 "its consumer group had not processed it when it was migrated from RocketMQ",
                 /* senderId= */ 0);
         try {
+            // RocketMQ does not record the queue and offset of a dead letter's original.
             return RemotingDeadLetterWriter.buildDeadLetter(request, group, deadLetters.name())
+                    .removeProperty(DeadLetterProperties.ORIGIN_QUEUE)
+                    .removeProperty(DeadLetterProperties.ORIGIN_OFFSET)
                     .serialize();
         } catch (IOException e) {
             throw new IllegalStateException("a validated message cannot be parsed", e);

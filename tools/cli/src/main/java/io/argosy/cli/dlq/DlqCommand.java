@@ -134,15 +134,19 @@ public final class DlqCommand extends ParentCommand {
                         "REASON",
                         deadLetter -> deadLetter.property(DeadLetterProperties.REASON),
                         ColumnLayout.PLAIN.withHideOrder(4))
-                .column(
-                        "FROM",
-                        deadLetter -> deadLetter.property(DeadLetterProperties.ORIGIN_TOPIC) + " "
-                                + deadLetter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
-                                + deadLetter.property(DeadLetterProperties.ORIGIN_OFFSET),
-                        ColumnLayout.PLAIN.withHideOrder(3))
+                .column("FROM", Show::formatOrigin, ColumnLayout.PLAIN.withHideOrder(3))
                 .column("BODY", Show::formatBody, ColumnLayout.PLAIN.wrapped())
                 .column("FAILURE", DisplayMessage::failureText, ColumnLayout.SPARSE.wrapped())
                 .json(deadLetter -> deadLetter, DisplayMessage.FIELDS);
+
+        /** A dead letter that was migrated from RocketMQ has only its topic. */
+        private static String formatOrigin(DisplayMessage deadLetter) {
+            String topic = deadLetter.property(DeadLetterProperties.ORIGIN_TOPIC);
+            return deadLetter.content().properties().containsKey(DeadLetterProperties.ORIGIN_OFFSET)
+                    ? topic + " " + deadLetter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
+                            + deadLetter.property(DeadLetterProperties.ORIGIN_OFFSET)
+                    : topic;
+        }
 
         private static String formatBody(DisplayMessage deadLetter) {
             String body = deadLetter.body();
