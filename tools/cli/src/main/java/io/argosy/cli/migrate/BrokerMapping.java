@@ -35,14 +35,16 @@ public final class BrokerMapping {
             paramLabel = "BROKER[,...]=GROUP",
             description =
                     "Broker group that takes the queues of these RocketMQ brokers. Can be repeated (default: the broker"
-                            + " group of the same name, or the only one)")
+                            + " group that already has a topic of one broker, the one of the same name, or the only one)")
     private List<String> rules = new ArrayList<>();
 
-    /** Returns the mapping of these values of {@code --map}. */
-    public static BrokerMapping of(String... rules) {
-        var mapping = new BrokerMapping();
-        mapping.rules = List.of(rules);
-        return mapping;
+    /** Returns whether {@code --map} is absent. */
+    public boolean isEmpty() {
+        return rules.isEmpty();
+    }
+
+    boolean names(String broker) {
+        return groupsByBroker().containsKey(broker);
     }
 
     /** Fails with a usage error if a rule is malformed, or names a broker that the cluster lacks. */
@@ -76,7 +78,7 @@ public final class BrokerMapping {
      *
      * @param brokerGroups the names of Argosy's broker groups; empty if they are unknown
      */
-    public String groupOf(String broker, Collection<String> brokerGroups) {
+    private String groupOf(String broker, Collection<String> brokerGroups) {
         String group = groupsByBroker()
                 .getOrDefault(
                         broker,

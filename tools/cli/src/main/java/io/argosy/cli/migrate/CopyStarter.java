@@ -3,16 +3,12 @@ package io.argosy.cli.migrate;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.BrokerMapping.Part;
 import io.argosy.cli.migrate.BrokerMapping.Segment;
-import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.TopicPermission;
-import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ShellQuoting;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Begins the copy of a topic: creates its parts or takes over empty ones, closes them to clients, and stores the layout. */
 record CopyStarter(Migration migration, BrokerMapping mapping, String nameServers) {
@@ -32,27 +28,34 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                         migration.source().name(),
                         migration.clock().millis(),
                         /* abandoned= */ false,
-                        mapping.partsOf(topic, source.segmentsOf(topic), brokerGroups)));
-        Collection<SourceTopic> settings = source.settingsOf(topic).values();
-        var request = CreateTopicRequest.newBuilder().setName(topic);
-        if (!existing.isEmpty()) {
-            request.setType(existing.get(0).info().getType())
-                    .setOrdered(existing.get(0).info().getOrdered());
-        } else if (settings.stream().anyMatch(SourceTopic::isFifo)) {
-            request.setType(TopicType.TOPIC_TYPE_FIFO);
-        } else {
-            request.setOrdered(settings.stream().anyMatch(SourceTopic::order));
-        }
-        CommandFailure.rejectIfPresent(
-                request.getType() == TopicType.TOPIC_TYPE_FIFO && layout.parts().size() > 1,
-                "FIFO topic " + topic + " must be in one broker group; follow it alone, with --map "
-                        + layout.segments().stream().map(Segment::broker).collect(Collectors.joining(",")) + "=GROUP");
+                        partsOf(topic, source.segmentsOf(topic), brokerGroups, existing)));
+        CreateTopicRequest definition = source.definitionOf(
+                topic, layout.parts(), existing.stream().findFirst().map(TargetTopic::info));
         existing.forEach(part -> CommandFailure.rejectIfPresent(problemOf(part, layout)
                 .map(problem -> part + " " + problem
                         + "; delete the topic with 'argosy topic delete --permanent "
                         + ShellQuoting.quoteLastArgument(topic)
                         + "', or copy only other topics")));
-        return new Start(request.build(), settings.iterator().next().clientPermission(), layout);
+        return new Start(
+                definition, source.settingsOf(topic).values().iterator().next().clientPermission(), layout);
+    }
+
+    /** A plan without {@code --map} lets {@code apply} choose the broker group of each topic, and the copy accepts that choice. */
+    private List<Part> partsOf(
+            String topic, List<Segment> segments, Set<String> brokerGroups, List<TargetTopic> existing) {
+        String broker = segments.get(0).broker();
+        if (segments.size() > 1 || existing.size() != 1 || mapping.names(broker)) {
+            return mapping.partsOf(topic, segments, brokerGroups);
+        }
+        TargetTopic part = existing.get(0);
+        if (brokerGroups.contains(broker) && !part.brokerGroup().equals(broker)) {
+            migration
+                    .notes()
+                    .accept("warning: " + part + " takes the queues of RocketMQ's broker " + broker
+                            + ", so broadcasting consumers will lose their offsets. To keep them, abandon the copy, and"
+                            + " pass --map " + broker + "=" + broker + " to 'plan' and 'follow'");
+        }
+        return List.of(new Part(part.brokerGroup(), segments));
     }
 
     private static Optional<String> problemOf(TargetTopic part, CopyLayout layout) {

@@ -75,13 +75,17 @@ final class CutOver {
                     : planner.plan(state, topics, ignoredGroups);
             prepare(plan.stored().record());
             confirmation.accept(plan);
+            if (earlier.isEmpty()) {
+                catchUp(plan.copies());
+            }
+            new CutOverProof(migration, plan.stored().record()).requireSameQueuesInRocketMq(plan.copies());
         } catch (SourceException | CommandFailure e) {
             throw earlier.isPresent()
                     ? withAdvice(e, stillSealedText(earlier.get().record()))
                     : e;
         }
         StoredCutOver stored = plan.stored();
-        long sealNanos = sealAndProve(plan, earlier.isPresent());
+        long sealNanos = sealAndProve(plan);
         try {
             stored.write(target, stored.record().withPhase(Phase.OPENING));
         } catch (CommandFailure e) {
@@ -120,11 +124,8 @@ final class CutOver {
     }
 
     /** Returns when the topics were sealed. After a failure, it unseals them. */
-    private long sealAndProve(CutOverPlanner.Plan plan, boolean isResumed) {
+    private long sealAndProve(CutOverPlanner.Plan plan) {
         StoredCutOver stored = plan.stored();
-        if (!isResumed) {
-            catchUp(plan.copies());
-        }
         try {
             stored.write(target, stored.record().withNewRunId().withPhase(Phase.SEALING));
             long sealNanos = System.nanoTime();
@@ -184,6 +185,7 @@ final class CutOver {
         }
         Workers.pause(Duration.ofNanos(sendsEndNanos - System.nanoTime()));
         proof.requireNoConsumers();
+        proof.requireSameQueuesInRocketMq(state.copiesOf(topics));
         return openTransactions(stored.record()).isEmpty()
                 && !proof.hasLateSend()
                 && SourceOffsets.read(migration.source(), topics::contains).equals(read)

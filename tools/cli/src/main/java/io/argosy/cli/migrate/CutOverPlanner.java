@@ -84,7 +84,8 @@ record CutOverPlanner(Migration migration) {
         } while (groups.size() > groupCount);
 
         List<TopicCopy> copies = state.copiesOf(topics);
-        copies.forEach(copy -> requireSameQueues(copy, source));
+        CommandFailure.rejectIfPresent(source.queueChangesSince(copies).stream().findFirst());
+        copies.forEach(copy -> requireNoObstacle(copy, source));
         var record = new CutOverRecord(
                 UUID.randomUUID().toString(),
                 /* runId= */ "",
@@ -129,15 +130,11 @@ record CutOverPlanner(Migration migration) {
                 link + ", which belongs to another cut-over; abandon that one if it is unfinished" + remedy);
     }
 
-    private static void requireSameQueues(TopicCopy copy, SourceTopics source) {
+    private static void requireNoObstacle(TopicCopy copy, SourceTopics source) {
         Optional<String> problem = source.obstacleOf(copy.name());
         if (problem.isEmpty()
                 && !source.segmentsOf(copy.name()).equals(copy.layout().segments())) {
-            problem = Optional.of(
-                    "its brokers or queues in RocketMQ have changed since the copy began. Start any broker that is"
-                            + " down, or run 'argosy migrate rocketmq abandon "
-                            + ShellQuoting.quoteLastArgument(copy.name())
-                            + "' and copy it again");
+            problem = Optional.of("the order of its brokers has changed since the copy began; " + copy.restartAdvice());
         }
         CommandFailure.rejectIfPresent(problem.map(text -> "topic " + copy.name() + " cannot be cut over: " + text));
     }

@@ -9,6 +9,7 @@ import io.argosy.wire.name.ShellQuoting;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -18,8 +19,13 @@ record CutOverProof(Migration migration, CutOverRecord record) {
     /** The bits of a system flag that mark the message of a transaction. */
     private static final int TRANSACTION_FLAGS = 0xC;
 
-    /** A consumer that still runs would process messages after its offsets are copied. */
     void requireNoConsumers() {
+        requireNoConsumersInRocketMq();
+        requireNoConsumersInArgosy();
+    }
+
+    /** A consumer that still runs would process messages after its offsets are copied. */
+    private void requireNoConsumersInRocketMq() {
         for (SourceBroker broker : migration.source().brokers().values()) {
             Workers.forEach(record.groups(), group -> {
                 List<SourceBroker.Consumer> consumers = broker.consumers(group);
@@ -34,6 +40,24 @@ record CutOverProof(Migration migration, CutOverRecord record) {
         }
     }
 
+    /** A consumer can keep the position that it has chosen in the empty topic, and overwrite the copied offsets with it. */
+    private void requireNoConsumersInArgosy() {
+        Workers.forEach(record.groups(), group -> {
+            Set<String> addresses = migration.target().consumerAddresses(group);
+            CommandFailure.rejectIfPresent(
+                    !addresses.isEmpty(),
+                    "consumer group " + group + " is already connected to Argosy, from " + String.join(", ", addresses)
+                            + ", and could overwrite the copied offsets; stop its consumers until the topics are open."
+                            + " A killed consumer counts as connected for up to 2 minutes");
+        });
+    }
+
+    /** The saved settings and the recorded ends cover only the queues of the copies. */
+    void requireSameQueuesInRocketMq(List<TopicCopy> copies) {
+        CommandFailure.rejectIfPresent(SourceTopics.of(migration.source()).queueChangesSince(copies).stream()
+                .findFirst());
+    }
+
     /** Producers must find the same queues as in RocketMQ, and no others. */
     void requireCopiesUnchanged(List<TopicCopy> copies) {
         Map<String, List<TargetTopic>> partsByTopic =
@@ -44,8 +68,7 @@ record CutOverProof(Migration migration, CutOverRecord record) {
             Map<String, Integer> found = new TreeMap<>();
             List<TargetTopic> parts = partsByTopic.getOrDefault(copy.name(), List.of());
             parts.forEach(part -> found.put(part.brokerGroup(), part.info().getQueueCount()));
-            String remedy = "; run 'argosy migrate rocketmq abandon " + ShellQuoting.quoteLastArgument(copy.name())
-                    + "', and copy it again";
+            String remedy = "; " + copy.restartAdvice();
             CommandFailure.rejectIfPresent(
                     copy.layout().abandoned()
                             || !parts.stream().allMatch(part -> part.info().getImporting()),

@@ -50,10 +50,12 @@ final class Follower {
         beginNewTopics();
         Map<Origin, SourceBroker.Bounds> limits = migration.sourceBounds(activeQueues());
         var progress = new ProgressMeter();
+        var watcher = new SourceWatcher(migration, this::activeCopies);
         CopyRound round = copyUpTo(limits);
         while (round.remainingCount() > 0
                 && (round.storedCount() > 0 || round.failures().isEmpty())) {
             progress.report(round);
+            watcher.checkIfDue();
             if (round.storedCount() == 0) {
                 // A new master can end below the limits.
                 Workers.pause(IDLE_PAUSE);
@@ -62,12 +64,15 @@ final class Follower {
             round = copyUpTo(limits);
         }
         round.requireNoFailure();
+        List<String> changes = SourceTopics.of(migration.source()).queueChangesSince(activeCopies());
+        CommandFailure.rejectIfPresent(!changes.isEmpty(), String.join("\n", changes));
     }
 
     /** Runs until every topic is cut over or abandoned. It outlasts outages of both clusters. */
     void follow() {
         beginNewTopics();
         var progress = new ProgressMeter();
+        var watcher = new SourceWatcher(migration, this::activeCopies);
         long discoveryNanos = System.nanoTime();
         while (!followed.isEmpty()) {
             List<CommandFailure> failures = new ArrayList<>();
@@ -75,6 +80,7 @@ final class Follower {
                 discoveryNanos = System.nanoTime();
                 CopyRound.failureOf(this::beginNewTopics).ifPresent(failures::add);
             }
+            watcher.checkIfDue();
             Optional<CommandFailure> roundFailure = CopyRound.failureOf(() -> {
                 CopyRound round = copyUpTo(migration.sourceBounds(activeQueues()));
                 failures.addAll(round.failures());
@@ -159,8 +165,12 @@ final class Follower {
         return round;
     }
 
-    /** Returns the queues of the topics that no cut-over handles now, and forgets the topics whose copy has ended. */
     private List<QueueCopy> activeQueues() {
+        return TopicCopy.queuesOf(activeCopies());
+    }
+
+    /** Returns the copies that no cut-over handles now, and forgets the topics whose copy has ended. */
+    private List<TopicCopy> activeCopies() {
         MigrationState state = migration.target().state();
         List<TopicCopy> active = new ArrayList<>();
         for (String topic : List.copyOf(followed)) {
@@ -176,7 +186,7 @@ final class Follower {
                 active.add(copy.get());
             }
         }
-        return TopicCopy.queuesOf(active);
+        return active;
     }
 
     /** Prints the progress every few seconds, unless nothing has changed. */

@@ -27,12 +27,6 @@ final class SkipPolicy {
 
     private final LongAdder count = new LongAdder();
 
-    static SkipPolicy savingTo(Path file) {
-        var policy = new SkipPolicy();
-        policy.file = file;
-        return policy;
-    }
-
     /** Returns the number of messages that this process has skipped. */
     long count() {
         return count.sum();

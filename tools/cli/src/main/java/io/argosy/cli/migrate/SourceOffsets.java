@@ -43,17 +43,21 @@ record SourceOffsets(Map<String, Map<Origin, Long>> byGroup) {
 
     /** Returns the higher of each two offsets. A new master has only the offsets that it had copied from the former one. */
     SourceOffsets followedBy(SourceOffsets later, Consumer<String> notes) {
+        warnOfFalls(later, "as after a change of master; the consumer group continues at the higher offset", notes);
         Map<String, Map<Origin, Long>> merged = new TreeMap<>();
         byGroup.forEach((group, offsets) -> merged.put(group, new HashMap<>(offsets)));
+        later.byGroup.forEach((group, offsets) -> offsets.forEach((origin, offset) ->
+                merged.computeIfAbsent(group, absent -> new HashMap<>()).merge(origin, offset, Math::max)));
+        return new SourceOffsets(merged);
+    }
+
+    void warnOfFalls(SourceOffsets later, String explanation, Consumer<String> notes) {
         later.byGroup.forEach((group, offsets) -> offsets.forEach((origin, offset) -> {
-            long highest =
-                    merged.computeIfAbsent(group, absent -> new HashMap<>()).merge(origin, offset, Math::max);
-            if (highest > offset) {
+            long earlier = of(group).getOrDefault(origin, offset);
+            if (earlier > offset) {
                 notes.accept("warning: the offset of consumer group " + group + " in " + origin + " has fallen from "
-                        + highest + " to " + offset + ", as after a change of master; the consumer group continues at "
-                        + highest);
+                        + earlier + " to " + offset + ", " + explanation);
             }
         }));
-        return new SourceOffsets(merged);
     }
 }

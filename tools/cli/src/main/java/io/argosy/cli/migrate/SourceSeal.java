@@ -1,12 +1,15 @@
 package io.argosy.cli.migrate;
 
 import io.argosy.admin.CommandFailure;
+import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -20,19 +23,31 @@ record SourceSeal(Migration migration, CutOverRecord record) {
 
     /** Makes the masters reject all sends and pulls. */
     void seal() {
-        update(SourceTopic::sealed);
+        update((broker, saved) -> broker.updateTopic(saved.sealed()));
     }
 
     /** Restores the saved settings on the masters. A broker that fails does not keep the others sealed. */
     void unseal() {
-        update(settings -> settings);
+        update(SourceSeal::restore);
     }
 
-    private void update(Function<SourceTopic, SourceTopic> change) {
+    /** A user whose seal was denied may not unseal either, and need not. */
+    private static void restore(SourceBroker broker, SourceTopic saved) {
+        try {
+            broker.updateTopic(saved);
+        } catch (SourceException e) {
+            if (e.reason() != SourceException.Reason.PERMISSION
+                    || !broker.replicasWithout(List.of(saved)).isEmpty()) {
+                throw e;
+            }
+        }
+    }
+
+    private void update(BiConsumer<SourceBroker, SourceTopic> change) {
         Optional<CommandFailure> failure = Workers.map(
                         record.savedSettings().keySet(),
-                        name -> CopyRound.failureOf(() -> record.settingsOf(name)
-                                .forEach(topic -> migration.broker(name).updateTopic(change.apply(topic)))))
+                        name -> CopyRound.failureOf(() ->
+                                record.settingsOf(name).forEach(topic -> change.accept(migration.broker(name), topic))))
                 .stream()
                 .flatMap(Optional::stream)
                 .findFirst();

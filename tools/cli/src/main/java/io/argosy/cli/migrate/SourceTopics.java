@@ -1,10 +1,16 @@
 package io.argosy.cli.migrate;
 
+import io.argosy.admin.CommandFailure;
+import io.argosy.cli.migrate.BrokerMapping.Part;
 import io.argosy.cli.migrate.BrokerMapping.Segment;
 import io.argosy.cli.migrate.source.SourceCluster;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ResourceNames;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -102,6 +108,57 @@ public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String
             }
             return Optional.of(String.valueOf(e.getMessage()));
         }
+    }
+
+    /**
+     * Returns the name, type and ordering of the topic in Argosy. Fails if its type does not allow these parts.
+     *
+     * @param existing the topic that Argosy has already, which keeps its type
+     */
+    public CreateTopicRequest definitionOf(String topic, List<Part> parts, Optional<TopicInfo> existing) {
+        Collection<SourceTopic> settings = settingsOf(topic).values();
+        var definition = CreateTopicRequest.newBuilder().setName(topic);
+        if (existing.isPresent()) {
+            definition
+                    .setType(existing.get().getType())
+                    .setOrdered(existing.get().getOrdered());
+        } else if (settings.stream().anyMatch(SourceTopic::isFifo)) {
+            definition.setType(TopicType.TOPIC_TYPE_FIFO);
+        } else {
+            definition.setOrdered(settings.stream().anyMatch(SourceTopic::order));
+        }
+        CommandFailure.rejectIfPresent(
+                definition.getType() == TopicType.TOPIC_TYPE_FIFO && parts.size() > 1,
+                "FIFO topic " + topic + " must be in one broker group; follow it alone, with --map "
+                        + parts.stream()
+                                .flatMap(part -> part.segments().stream())
+                                .map(Segment::broker)
+                                .collect(Collectors.joining(","))
+                        + "=GROUP");
+        return definition.build();
+    }
+
+    /** Returns a sentence with the remedy for each topic whose brokers or queue counts differ from its copy. A seal is no difference. */
+    List<String> queueChangesSince(List<TopicCopy> copies) {
+        return copies.stream().flatMap(copy -> queueChangeSince(copy).stream()).toList();
+    }
+
+    private Optional<String> queueChangeSince(TopicCopy copy) {
+        Map<String, Integer> copied = new TreeMap<>();
+        copy.layout().segments().forEach(segment -> copied.put(segment.broker(), segment.queueCount()));
+        Map<String, Integer> found = new TreeMap<>();
+        settingsOf(copy.name())
+                .forEach((broker, topic) -> found.put(
+                        broker,
+                        topic.isSealed()
+                                ? copied.getOrDefault(broker, 0)
+                                : Math.max(topic.readQueues(), topic.writeQueues())));
+        return found.equals(copied)
+                ? Optional.empty()
+                : Optional.of("topic " + copy.name() + " has the queues " + found
+                        + " in RocketMQ, but its copy began with " + copied
+                        + ", so it cannot be cut over. Start any broker that is down; otherwise "
+                        + copy.restartAdvice());
     }
 
     /** Returns the topic's queues in the order in which its producers list them. */

@@ -28,7 +28,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The requests of a migration to Argosy. Each is safe to repeat, and is retried through a change of leader. Thread-safe. */
 final class TargetCluster {
@@ -159,6 +161,16 @@ final class TargetCluster {
                 .getConsumerOffsetsMap();
     }
 
+    /** Returns the addresses of a consumer group's connected clients. */
+    Set<String> consumerAddresses(String consumerGroup) {
+        Set<String> addresses = new TreeSet<>();
+        for (String brokerGroup : brokerGroups()) {
+            retry(() -> admin.forGroup(groupNamed(brokerGroup)).connectedClients(consumerGroup))
+                    .forEach(client -> addresses.add(client.getAddress()));
+        }
+        return addresses;
+    }
+
     private ChangeImportResponse change(TargetTopic topic, ChangeImportRequest.Builder step) {
         ChangeImportRequest request =
                 step.setName(topic.name()).setTopicId(topic.info().getTopicId()).build();
@@ -184,11 +196,17 @@ final class TargetCluster {
         return call(topic.brokerGroup(), stub -> stub.readImported(request));
     }
 
-    private <R extends Message> R call(String brokerGroup, Function<AdminBlockingStub, R> request) {
+    private Group groupNamed(String brokerGroup) {
         Group known = groups.get(brokerGroup);
-        Group group = known == null ? admin.group(brokerGroup) : known;
-        return admin.withRetries(
-                () -> admin.requestOnce(group, request),
-                failure -> failure.isRetryable() || failure.isOutcomeUnknown());
+        return known == null ? admin.group(brokerGroup) : known;
+    }
+
+    private <R extends Message> R call(String brokerGroup, Function<AdminBlockingStub, R> request) {
+        Group group = groupNamed(brokerGroup);
+        return retry(() -> admin.requestOnce(group, request));
+    }
+
+    private <R> R retry(Supplier<R> request) {
+        return admin.withRetries(request, failure -> failure.isRetryable() || failure.isOutcomeUnknown());
     }
 }

@@ -4,6 +4,7 @@ import io.argosy.cli.migrate.BrokerMapping.Segment;
 import io.argosy.cli.migrate.CopyProgress.Position;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceQueue;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -31,6 +32,11 @@ record TopicCopy(String name, CopyLayout layout, List<TargetTopic> parts) {
             }
         }
         return queues;
+    }
+
+    /** Returns the remedy for a copy that cannot be cut over. */
+    String restartAdvice() {
+        return "run 'argosy migrate rocketmq abandon " + ShellQuoting.quoteLastArgument(name) + "', and copy it again";
     }
 
     static List<QueueCopy> queuesOf(Collection<TopicCopy> topics) {

@@ -42,6 +42,9 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
     /** Measures the speed of the topics that are behind, over the interval. */
     static List<TopicStatus> measure(
             Migration migration, MigrationState first, List<String> topics, Duration interval) {
+        SourceTopics.of(migration.source())
+                .queueChangesSince(first.copiesOf(topics))
+                .forEach(change -> migration.notes().accept("warning: " + change));
         long startNanos = System.nanoTime();
         List<QueueCopy> queues = TopicCopy.queuesOf(first.copiesOf(topics));
         Map<Origin, SourceBroker.Bounds> firstBounds = migration.sourceBounds(queues);

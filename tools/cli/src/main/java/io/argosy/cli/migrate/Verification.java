@@ -31,7 +31,11 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
             var pending = new PendingImport(migration, record, state.remainingCopiesOf(record.topics()));
             results.add(new Verification(0, 0, pending.problems()));
         }
-        results.add(new Verification(0, 0, problemsOfSwitchedTopics(migration, state, copies)));
+        SourceTopics source = SourceTopics.of(migration.source());
+        List<TopicCopy> unswitched =
+                copies.stream().filter(copy -> !state.isSwitched(copy.name())).toList();
+        results.add(new Verification(0, 0, source.queueChangesSince(unswitched)));
+        results.add(new Verification(0, 0, problemsOfSwitchedTopics(source, state, copies)));
         return new Verification(
                 results.stream().mapToLong(Verification::comparedCount).sum(),
                 results.stream().mapToLong(Verification::skippedCount).sum(),
@@ -39,8 +43,7 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
     }
 
     private static List<String> problemsOfSwitchedTopics(
-            Migration migration, MigrationState state, List<TopicCopy> copies) {
-        SourceTopics source = SourceTopics.of(migration.source());
+            SourceTopics source, MigrationState state, List<TopicCopy> copies) {
         List<String> problems = new ArrayList<>();
         for (String topic :
                 copies.stream().map(TopicCopy::name).filter(state::isSwitched).toList()) {

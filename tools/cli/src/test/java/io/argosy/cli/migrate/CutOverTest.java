@@ -2,8 +2,10 @@ package io.argosy.cli.migrate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.admin.AdminClient;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
 import io.argosy.cli.migrate.source.PendingItem;
 import io.argosy.cli.migrate.source.PendingMessages;
@@ -12,6 +14,9 @@ import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.PullConsumer;
+import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.RemotingProperties;
@@ -184,6 +189,113 @@ final class CutOverTest extends MigrationFixture {
         assertThat(status().state()).isEqualTo("copying");
         cutOver();
         assertIsMigrated();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deniedSealLeavesNothingToUndo(boolean mayChangeTheTopic) {
+        followATopicWithPendingMessages();
+        source.protectedTopics.add(SystemTopics.retryTopic(group));
+        if (!mayChangeTheTopic) {
+            source.protectedTopics.add(topic);
+        }
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("the user may not", "RocketMQ is unsealed")
+                .hasMessageNotContaining("may still be sealed");
+
+        assertSourceIsOpen();
+        assertThat(status().state()).isEqualTo("copying");
+    }
+
+    @Test
+    void deniedUnsealingOfASealedTopicIsReported() {
+        followATopicWithPendingMessages();
+        before("checkpoint", () -> {
+            source.protectedTopics.add(topic);
+            throw new SourceException(SourceException.Reason.PERMISSION, "the user is revoked");
+        });
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("the user may not", "may still be sealed");
+    }
+
+    @Test
+    void queueThatIsAddedDuringTheConfirmationStopsTheCutOverBeforeTheSeal() {
+        followATopicWithPendingMessages();
+        var cutOver = new CutOver(migration(), Duration.ZERO, Duration.ZERO);
+
+        assertThatThrownBy(() -> cutOver.run(
+                        List.of(topic), Set.of(), plan -> a().create(topic, 3).send(topic, 2, 1)))
+                .hasMessageContaining("has the queues {a=3, b=1}");
+
+        assertThat(a().writeCount).hasValue(0);
+    }
+
+    @Test
+    void brokerThatGetsTheTopicAfterTheSealFailsTheProof() {
+        a().create(topic, 1);
+        follow();
+        before("checkpoint", () -> b().create(topic, 1).send(topic, 0, 1));
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("has the queues {a=1, b=1}", "RocketMQ is unsealed");
+    }
+
+    @Test
+    void consumerThatIsConnectedToArgosyStopsTheCutOverBeforeTheSeal() {
+        site.run("topic create --queues 1 --broker-group g2", topic).assertSucceeded();
+        b().create(topic, 1).send(topic, 0, 2);
+        b().commit(group, topic, 0, 1);
+        try (ArgosyClient client = site.client();
+                PullConsumer early = client.pullConsumer(group).build()) {
+            early.assignTopic(topic);
+            awaitClientsInArgosy(1);
+            follow();
+
+            assertThatThrownBy(this::cutOver)
+                    .hasMessageContaining("consumer group " + group + " is already connected to Argosy");
+            assertThat(b().writeCount).hasValue(0);
+        }
+        awaitClientsInArgosy(0);
+
+        cutOver();
+    }
+
+    private void awaitClientsInArgosy(int count) {
+        try (AdminClient admin = site.openAdminClient()) {
+            await().untilAsserted(() -> assertThat(admin.groups().stream()
+                            .flatMap(each -> admin.forGroup(each).connectedClients(group).stream())
+                            .map(ClientInfo::getClientId)
+                            .distinct())
+                    .hasSize(count));
+        }
+    }
+
+    @Test
+    void messageThatWasConsumedInRocketMqCountsAsAcknowledged() {
+        a().create(topic, 1).send(topic, 0, message -> message.id(topic + "-read"));
+        a().send(topic, 0, message -> message.id(topic + "-unread"));
+        a().commit(group, topic, 0, 1);
+        follow();
+        cutOver();
+        site.run("group seek --to-offset 2 --queue 0", group, topic).assertSucceeded();
+
+        assertThat(site.run("message explain", topic + "-read")
+                        .assertSucceeded()
+                        .out())
+                .contains("acknowledged")
+                .doesNotContain("skipped");
+        site.run("message explain", topic + "-unread").assertOutContains("skipped by an offset reset");
+    }
+
+    @Test
+    void importedDeadLetterClaimsNoQueueOrOffset() {
+        followATopicWithPendingMessages();
+        cutOver();
+        awaitEndOffset(SystemTopics.deadLetterTopic(group), "g2", 0, 1);
+
+        assertThat(site.run("dlq show", group).assertSucceeded().out())
+                .contains(topic)
+                .doesNotContain("0/0", "?/?");
     }
 
     @Test
@@ -405,7 +517,7 @@ final class CutOverTest extends MigrationFixture {
 
         assertThatThrownBy(this::cutOver)
                 .hasMessageContainingAll("the body is empty", "--skip FILE", "point of no return");
-        skips = SkipPolicy.savingTo(directory.resolve(topic + ".jsonl"));
+        skips = skippingTo(directory.resolve(topic + ".jsonl"));
         cutOver();
 
         assertThat(skips.count()).isOne();

@@ -159,7 +159,7 @@ final class FollowTest extends MigrationFixture {
 
     @Test
     void mergedBrokersKeepTheOrderOfTheirQueues() {
-        mapping = BrokerMapping.of("a,b=g2");
+        mapping = mappingOf("a,b=g2");
         a().create(topic, 2).send(topic, 1, 1);
         b().create(topic, 3).send(topic, 1, 1);
         site.run("topic create --queues 4 --broker-group g2 --retention 30d", topic)
@@ -176,13 +176,67 @@ final class FollowTest extends MigrationFixture {
 
     @Test
     void mappingThatWouldMoveKeysIsRejectedBeforeAnythingIsCreated() {
-        mapping = BrokerMapping.of("a=g2", "b=g1");
+        mapping = mappingOf("a=g2", "b=g1");
         a().create("a-" + topic, 1).create(topic, 1);
         b().create(topic, 1);
 
         assertThatThrownBy(this::follow).hasMessageContainingAll("keys of topic " + topic, "--map");
 
         assertThat(target.describe(List.of(topic, "a-" + topic))).isEmpty();
+    }
+
+    /** The plan of a single broker lets {@code apply} choose the broker group. */
+    @Test
+    void topicOfOneBrokerStaysInItsBrokerGroupUnlessItIsMapped() {
+        source = new InMemoryRocketMq(site.clock(), "g1");
+        source.broker("g1").create(topic, 2).send(topic, 1, 1);
+        site.run("topic create --queues 2 --broker-group g2", topic).assertSucceeded();
+
+        mapping = mappingOf("g1=g1");
+        assertThatThrownBy(this::follow).hasMessageContaining("would get no queue");
+        mapping = mappingOf();
+        follow();
+
+        assertThat(part("g2").state().getEndOffsetsList()).containsExactly(0L, 1L);
+        assertThat(notes).anyMatch(note -> note.contains("broadcasting consumers"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, 3, '{a=3}'", "a, 1, '{a=1}'", "b, 1, '{a=2, b=1}'"})
+    void changedQueuesAreReportedWithTheRemedy(String broker, int queueCount, String found) {
+        a().create(topic, 2).send(topic, 0, 1);
+        follow();
+        source.broker(broker).create(topic, queueCount);
+        a().send(topic, 0, 1);
+        String problem = "has the queues " + found + " in RocketMQ, but its copy began with {a=2}";
+
+        assertThatThrownBy(this::follow).hasMessageContainingAll(problem, "rocketmq abandon " + topic);
+        assertThat(verify().problems()).singleElement().asString().contains(problem);
+        assertThat(status().copied()).isEqualTo(2);
+        assertThat(notes).anyMatch(note -> note.contains(problem));
+
+        abandon();
+        follow();
+        cutOver();
+        assertThat(verify()).isEqualTo(new Verification(2, 0, List.of()));
+    }
+
+    @Test
+    void runningFollowerWarnsOfAnAddedQueueAndOfAFallenOffset() {
+        a().create(topic, 1).send(topic, 0, 3);
+        a().commit(group, topic, 0, 3);
+        var running = CompletableFuture.runAsync(follower()::follow, task -> new Thread(task).start());
+        try {
+            await().until(() -> notes.stream().anyMatch(note -> note.contains("copied and verified")));
+            a().create(topic, 2).commit(group, topic, 0, 1);
+
+            await().untilAsserted(() -> assertThat(notes)
+                    .anyMatch(note -> note.contains("has the queues {a=2}"))
+                    .anyMatch(note -> note.contains("has fallen from 3 to 1")));
+        } finally {
+            abandon();
+            running.join();
+        }
     }
 
     @Test
@@ -260,7 +314,7 @@ final class FollowTest extends MigrationFixture {
         assertThat(a().writeCount).hasValue(0);
 
         Path file = directory.resolve(topic + ".jsonl");
-        skips = SkipPolicy.savingTo(file);
+        skips = skippingTo(file);
         follow();
         cutOver();
 

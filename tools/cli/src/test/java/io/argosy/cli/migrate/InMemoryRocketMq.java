@@ -36,6 +36,10 @@ import java.util.stream.Stream;
 final class InMemoryRocketMq implements SourceCluster {
 
     final Set<String> topicsWithStaleOrder = new HashSet<>();
+
+    /** The topics whose settings the user may not change. */
+    final Set<String> protectedTopics = ConcurrentHashMap.newKeySet();
+
     private final NavigableMap<String, SourceBroker> brokers = new TreeMap<>();
     private final InstantSource clock;
 
@@ -243,6 +247,9 @@ final class InMemoryRocketMq implements SourceCluster {
         @Override
         public void updateTopic(SourceTopic topic) {
             beforeRequest.accept(topic.isSealed() ? "seal" : "unseal");
+            if (protectedTopics.contains(topic.name())) {
+                throw new SourceException(SourceException.Reason.PERMISSION, "the user may not change " + topic.name());
+            }
             writeCount.incrementAndGet();
             topics.put(topic.name(), topic);
         }

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** Migrates from an {@link InMemoryRocketMq} with the brokers a and b to a cluster with the broker groups g1 and g2. */
 abstract class MigrationFixture {
@@ -42,7 +44,7 @@ abstract class MigrationFixture {
     InMemoryRocketMq source = new InMemoryRocketMq(site.clock(), "a", "b");
     String topic = "orders-" + NAME_COUNT.incrementAndGet();
     String group = topic + "-billing";
-    BrokerMapping mapping = BrokerMapping.of("a=g1", "b=g2");
+    BrokerMapping mapping = mappingOf("a=g1", "b=g2");
     SkipPolicy skips = new SkipPolicy();
 
     @BeforeAll
@@ -55,6 +57,16 @@ abstract class MigrationFixture {
     static void stopCluster() {
         admin.close();
         site.close();
+    }
+
+    static BrokerMapping mappingOf(String... rules) {
+        return CommandLine.populateCommand(
+                new BrokerMapping(),
+                Stream.of(rules).map(rule -> "--map=" + rule).toArray(String[]::new));
+    }
+
+    static SkipPolicy skippingTo(Path file) {
+        return CommandLine.populateCommand(new SkipPolicy(), "--skip", file.toString());
     }
 
     /** Continues with an empty RocketMQ cluster, and new names. */

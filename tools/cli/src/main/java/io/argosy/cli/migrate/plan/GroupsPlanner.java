@@ -44,6 +44,13 @@ final class GroupsPlanner {
                     name,
                     "it has consumeEnable=false; keep its consumers stopped, or use 'argosy group pause'");
         }
+        if (variants.stream().anyMatch(SourceConsumerGroup::ordered)) {
+            plan.omit(
+                    RESOURCE,
+                    name,
+                    "it has consumeMessageOrderly=true; in Argosy, gRPC consumers receive messages in order only from FIFO"
+                            + " topics, so check the types of its topics");
+        }
         SourceConsumerGroup group = variants.get(0);
         if (variants.stream()
                 .anyMatch(other -> other.maxRetries() != group.maxRetries()

@@ -1,5 +1,6 @@
 package io.argosy.cli.migrate.plan;
 
+import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.migrate.BrokerMapping;
 import io.argosy.cli.migrate.source.RocketMqCluster;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Option;
                     + " apply'.",
             "Comments in the file list what it leaves out, such as a user with a deny rule. The users' secrets go to"
                     + " files that only you can read. The command changes nothing in RocketMQ, and does not contact"
-                    + " Argosy."
+                    + " Argosy. It requires --map if RocketMQ has several brokers."
         },
         footer = {
             "argosy migrate rocketmq plan --from ns1:9876",
@@ -63,6 +65,9 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
         try (RocketMqCluster source = RocketMqCluster.open(sourceOptions.access(outputOptions.command()))) {
             mapping.validate(source);
             Map<String, SourceBroker> brokers = source.brokers();
+            if (mapping.isEmpty()) {
+                requireSingleBroker(brokers.keySet());
+            }
             Map<String, Map<String, String>> settings = new TreeMap<>();
             brokers.forEach((name, broker) -> settings.put(name, broker.settings()));
             if (usersOfFile.isPresent() || settings.values().stream().anyMatch(SourceUsers::areRequired)) {
@@ -75,7 +80,7 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
                             Set.of(), broker.consumerGroups().keySet())
                     .unsupported()
                     .forEach(problem -> plan.omit("pending messages", "", problem)));
-            new TopicsPlanner(plan, source, mapping, namesBrokerGroups(brokers.keySet()), settings).addAll();
+            new TopicsPlanner(plan, source, mapping, settings).addAll();
             new GroupsPlanner(plan).addAll(brokers.values());
             new UserPlanner(plan, secrets).add(usersOfFile.map(List::of).orElseGet(() -> readUsers(source, plan)));
         } catch (SourceException e) {
@@ -89,18 +94,18 @@ public final class PlanCommand extends OfflineCommand implements Runnable {
         outputOptions.printResult(plan, plan::yaml);
     }
 
-    /** The file for a single broker without {@code --map} suits a single broker group of any name. */
-    private boolean namesBrokerGroups(Set<String> brokers) {
-        if (outputOptions.command().commandLine().getParseResult().hasMatchedOption("--map")) {
-            return true;
-        }
-        if (brokers.size() > 1) {
-            outputOptions.printNote("note: the plan needs broker groups named " + String.join(", ", brokers)
-                    + "; for other names, pass --map here and to 'follow'");
-        } else {
-            outputOptions.printNote("note: if Argosy has several broker groups, pass --map here and to 'follow'");
-        }
-        return brokers.size() > 1;
+    /** Without {@code --map}, the file names no broker group. That suits any Argosy cluster only if each topic has one part. */
+    private void requireSingleBroker(Set<String> brokers) {
+        CommandFailure.throwUsageErrorIf(
+                brokers.size() > 1,
+                "RocketMQ has several brokers, so --map must name their broker groups, here and for 'follow'. Pass '--map "
+                        + String.join(",", brokers) + "=GROUP' for one broker group, or '"
+                        + brokers.stream()
+                                .map(broker -> "--map " + broker + "=" + broker)
+                                .collect(Collectors.joining(" "))
+                        + "' for those of the same names");
+        outputOptions.printNote("note: if Argosy has several broker groups, pass --map here and to 'follow', or 'apply'"
+                + " chooses one for each topic");
     }
 
     /** A user who may only read messages still gets the rest of the plan. */

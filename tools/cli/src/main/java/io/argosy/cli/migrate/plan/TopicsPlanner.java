@@ -5,11 +5,13 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.BrokerMapping;
 import io.argosy.cli.migrate.SourceTopics;
 import io.argosy.cli.migrate.source.SourceCluster;
-import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.topic.TopicSetting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Translates the topics of applications. Their permissions are set when their copies begin. */
@@ -20,19 +22,16 @@ final class TopicsPlanner {
     private final MigrationPlan plan;
     private final SourceCluster source;
     private final BrokerMapping mapping;
-    private final boolean namesBrokerGroups;
     private final Map<String, Map<String, String>> settingsByBroker;
 
     TopicsPlanner(
             MigrationPlan plan,
             SourceCluster source,
             BrokerMapping mapping,
-            boolean namesBrokerGroups,
             Map<String, Map<String, String>> settingsByBroker) {
         this.plan = plan;
         this.source = source;
         this.mapping = mapping;
-        this.namesBrokerGroups = namesBrokerGroups;
         this.settingsByBroker = settingsByBroker;
     }
 
@@ -41,31 +40,23 @@ final class TopicsPlanner {
         plan.section("topics");
         for (String name : topics.applicationTopics()) {
             topics.obstacleOf(name)
-                    .ifPresentOrElse(
-                            reason -> plan.omit("topic", name, reason),
-                            () -> add(name, topics.settingsOf(name), topics.segmentsOf(name)));
+                    .ifPresentOrElse(reason -> plan.omit("topic", name, reason), () -> add(topics, name));
         }
     }
 
-    private void add(String name, Map<String, SourceTopic> byBroker, List<BrokerMapping.Segment> segments) {
-        List<String> order =
-                segments.stream().map(BrokerMapping.Segment::broker).toList();
-        Map<String, Integer> queuesByGroup = new LinkedHashMap<>();
+    private void add(SourceTopics topics, String name) {
+        List<BrokerMapping.Segment> segments = topics.segmentsOf(name);
+        List<BrokerMapping.Part> parts;
+        CreateTopicRequest definition;
         try {
-            mapping.partsOf(name, segments, List.of())
-                    .forEach(part -> queuesByGroup.put(part.brokerGroup(), part.queueCount()));
-        } catch (CommandFailure changesOrder) {
-            plan.omit("topic", name, changesOrder.getMessage());
+            parts = mapping.partsOf(name, segments, List.of());
+            definition = topics.definitionOf(name, parts, Optional.empty());
+        } catch (CommandFailure unsuitableMapping) {
+            plan.omit("topic", name, unsuitableMapping.getMessage());
             return;
         }
-        boolean fifo = byBroker.values().stream().anyMatch(SourceTopic::isFifo);
-        if (fifo && queuesByGroup.size() > 1) {
-            plan.omit(
-                    "topic",
-                    name,
-                    "a FIFO topic must have one broker group; pass --map " + String.join(",", order) + "=GROUP");
-            return;
-        }
+        Map<String, Integer> queuesByGroup = new LinkedHashMap<>();
+        parts.forEach(part -> queuesByGroup.put(part.brokerGroup(), part.queueCount()));
         if (Set.copyOf(queuesByGroup.values()).size() != 1) {
             plan.omit(
                     "topic",
@@ -78,15 +69,15 @@ final class TopicsPlanner {
         entry.put(
                 "queues",
                 queuesByGroup.values().stream().mapToInt(Integer::intValue).sum());
-        if (namesBrokerGroups) {
+        if (!mapping.isEmpty()) {
             queuesByGroup.keySet().forEach(entry.putArray("broker-group")::add);
         }
-        if (fifo) {
+        if (definition.getType() == TopicType.TOPIC_TYPE_FIFO) {
             entry.put(TopicSetting.TYPE.key(), "fifo");
-        } else if (byBroker.values().stream().anyMatch(SourceTopic::order)) {
+        } else if (definition.getOrdered()) {
             entry.put(TopicSetting.ORDERED.key(), true);
         }
-        byBroker.keySet().stream()
+        topics.settingsOf(name).keySet().stream()
                 .map(broker -> settingsByBroker.getOrDefault(broker, Map.of()).getOrDefault("fileReservedTime", ""))
                 .filter(hours -> hours.matches("[1-9]\\d{0,9}"))
                 .mapToLong(Long::parseLong)

@@ -23,7 +23,7 @@ final class UserPlanner {
 
     private final MigrationPlan plan;
     private final SecretFiles secrets;
-    private boolean widensDeadLetterAccess;
+    private final Set<String> newDeadLetterReaders = new TreeSet<>();
 
     UserPlanner(MigrationPlan plan, SecretFiles secrets) {
         this.plan = plan;
@@ -49,11 +49,12 @@ final class UserPlanner {
                 add(variants.get(0).orElseThrow());
             }
         }
-        if (widensDeadLetterAccess) {
+        if (!newDeadLetterReaders.isEmpty()) {
             plan.omit(
                     "separate permissions for dead-letter queues",
                     "",
-                    "in Argosy, 'subscribe group:NAME' also allows reading that consumer group's dead-letter queue");
+                    "in Argosy, 'subscribe group:NAME' also allows reading that consumer group's dead-letter queue;"
+                            + " these users gain that: " + String.join(", ", newDeadLetterReaders));
         }
         addresses.forEach(address -> plan.omit(
                 "trusted address", address, "Argosy trusts no address; give its clients a user and permissions"));
@@ -82,10 +83,12 @@ final class UserPlanner {
         entry.put("superuser", user.superuser());
         if (!user.superuser()) {
             permissionsOf(user).forEach(entry.putArray("permissions")::add);
-            widensDeadLetterAccess |= !user.grants().contains(new Grant(Action.SUBSCRIBE, Resource.TOPIC, "", true))
+            if (!user.grants().contains(new Grant(Action.SUBSCRIBE, Resource.TOPIC, "", true))
                     && user.grants().stream()
-                            .anyMatch(
-                                    grant -> grant.action() == Action.SUBSCRIBE && grant.resource() == Resource.GROUP);
+                            .anyMatch(grant ->
+                                    grant.action() == Action.SUBSCRIBE && grant.resource() == Resource.GROUP)) {
+                newDeadLetterReaders.add(user.name());
+            }
         }
     }
 

@@ -30,18 +30,4 @@ public record SourceAccess(
 
     /** @param caFile the certificates to trust instead of the JDK's */
     public record Tls(Optional<Path> caFile, boolean insecure) {}
-
-    public static SourceAccess of(String nameServer) {
-        return new SourceAccess(
-                List.of(nameServer), Optional.empty(), Optional.empty(), Optional.empty(), DEFAULT_PATIENCE);
-    }
-
-    public SourceAccess withCredentials(String accessKey, String secretKey) {
-        return new SourceAccess(
-                nameServers, cluster, Optional.of(new Credentials(accessKey, secretKey)), tls, patience);
-    }
-
-    public SourceAccess withPatience(Duration value) {
-        return new SourceAccess(nameServers, cluster, credentials, tls, value);
-    }
 }

@@ -40,6 +40,8 @@ final class PlanCommandTest {
               - secret=SUB
             """;
 
+    private static final String SAME_NAMES = "--map broker-a=broker-a --map broker-b=broker-b";
+
     private final FakeRocketMq rocketMq = new FakeRocketMq();
     private final FakeRocketMq second = new FakeRocketMq();
 
@@ -83,6 +85,7 @@ final class PlanCommandTest {
         putOnBoth(SourceTopic.of("line\nbreak: {}", 1));
         rocketMq.putGroup("TOOLS_CONSUMER", "");
         rocketMq.putGroup("plain", "");
+        rocketMq.putGroup("sequential", "\"consumeMessageOrderly\":true,");
         rocketMq.putGroup(
                 "billing",
                 "\"retryMaxTimes\":4,\"groupRetryPolicy\":{\"type\":\"EXPONENTIAL\",\"exponentialRetryPolicy\":"
@@ -102,7 +105,9 @@ final class PlanCommandTest {
                     .contains(
                             "# - topic 'unequal': on broker-a, it has 2 read queues and 4 write queues",
                             "# - topic 'compacted'",
+                            "# - settings of consumer group 'sequential': it has consumeMessageOrderly=true",
                             "# - separate permissions for dead-letter queues",
+                            "these users gain that: shopping\n",
                             "# - topic 'line?break: {}'",
                             "# - user 'everything-but': its entry secret=SUB denies what its default allows",
                             "# - permission of user 'shopping': 'topic:%DLQ%billing'")
@@ -128,9 +133,9 @@ final class PlanCommandTest {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(secret)))
                 .isEqualTo("rw-------");
 
-        plan("--plain-acl " + acl).assertSucceeded();
+        plan(SAME_NAMES + " --plain-acl " + acl).assertSucceeded();
         Files.writeString(secret, "other");
-        plan("--plain-acl " + acl).assertFailed(4, "holds another secret");
+        plan(SAME_NAMES + " --plain-acl " + acl).assertFailed(4, "holds another secret");
     }
 
     static JsonNode applyAndExport(DevCluster argosy, Run plan, Path directory) throws IOException {
@@ -153,7 +158,7 @@ final class PlanCommandTest {
         rocketMq.putTopic(SourceTopic.of("uneven", 2));
         second.putTopic(SourceTopic.of("uneven", 6));
 
-        Run plan = plan("-o json").assertErrContains("broker groups named broker-a, broker-b");
+        Run plan = plan(SAME_NAMES + " -o json");
 
         assertThat(plan.json().at("/config/topics").toString())
                 .isEqualTo(
@@ -164,6 +169,13 @@ final class PlanCommandTest {
                         uneven -> assertThat(uneven).contains("'follow' creates"));
         plan("--map broker-a=z").assertSucceeded().assertErrContains("keys of topic orders would change their queues");
         assertThat(directory.resolve("secrets")).doesNotExist();
+    }
+
+    @Test
+    void severalBrokersNeedAMapping() {
+        putOnBoth(SourceTopic.of("orders", 2));
+
+        plan("").assertFailed(2, SAME_NAMES, "--map broker-a,broker-b=GROUP");
     }
 
     @Test
@@ -192,7 +204,7 @@ final class PlanCommandTest {
             broker.respond(3010, 0, "", acls);
         }
 
-        JsonNode plan = plan("-o json").json();
+        JsonNode plan = plan(SAME_NAMES + " -o json").json();
 
         assertThat(plan.at("/config/users").fieldNames()).toIterable().containsExactly("app", "root");
         assertThat(texts(plan.at("/config/users/app/permissions")))

@@ -19,6 +19,7 @@ import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
+import io.argosy.cli.migrate.source.TestAccess;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.wire.testing.LongRun;
@@ -75,7 +76,7 @@ final class RealRocketMqPlanTest {
 
             Run plan = plan("reader", SECRET, directory).assertSucceeded();
             assertThat(plan.out()).contains("orders:");
-            try (var source = RocketMqCluster.open(rocketMq.access().withCredentials("reader", SECRET))) {
+            try (var source = RocketMqCluster.open(TestAccess.asUser(rocketMq.access(), "reader", SECRET))) {
                 assertThat(firstBroker(source).read(ORDERS, 0, 1).messages()).hasSize(1);
                 assertDenied(() -> firstBroker(source).updateTopic(SourceTopic.of("orders", 2)));
             }
@@ -120,7 +121,7 @@ final class RealRocketMqPlanTest {
     }
 
     private static void checkReadsWithAccessControl(RealRocketMq rocketMq) {
-        try (var limited = RocketMqCluster.open(rocketMq.access().withCredentials(USER, SECRET));
+        try (var limited = RocketMqCluster.open(TestAccess.asUser(rocketMq.access(), USER, SECRET));
                 var source = RocketMqCluster.open(rocketMq.access())) {
             assertDenied(() -> firstBroker(limited).read(PRIVATE, 0, 1));
             assertDenied(() -> firstBroker(limited).updateTopic(SourceTopic.of("orders", 2)));

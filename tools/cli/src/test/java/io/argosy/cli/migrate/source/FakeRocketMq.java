@@ -24,6 +24,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.net.ServerSocketFactory;
 
 /**
  * One server that responds as RocketMQ's name server and as the master of {@code broker-a}, from records that a test
@@ -52,8 +53,15 @@ public final class FakeRocketMq implements AutoCloseable {
     private final ByteBuffer timerCheckpoint = ByteBuffer.allocate(56);
     private final Map<String, String> masters = new TreeMap<>();
 
+    /** Runs before each request is served, and can change the data. */
+    volatile Runnable beforeRequest = () -> {};
+
     public FakeRocketMq() throws IOException {
-        server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        this(ServerSocketFactory.getDefault());
+    }
+
+    public FakeRocketMq(ServerSocketFactory factory) throws IOException {
+        server = factory.createServerSocket(0, 50, InetAddress.getLoopbackAddress());
         masters.put("broker-a", address());
         Background.THREADS.execute(this::accept);
     }
@@ -63,7 +71,7 @@ public final class FakeRocketMq implements AutoCloseable {
     }
 
     public SourceAccess access() {
-        return SourceAccess.of(address()).withPatience(Duration.ofMinutes(1));
+        return TestAccess.of(address(), Duration.ofMinutes(1));
     }
 
     /** Lets this name server list another fake as the master of a broker. */
@@ -168,6 +176,7 @@ public final class FakeRocketMq implements AutoCloseable {
 
     private synchronized RemotingFrame handle(RemotingFrame request) {
         requests.add(request);
+        beforeRequest.run();
         String topic = request.fields().getOrDefault("topic", "");
         SourceQueue queue = new SourceQueue(topic, number(request, "queueId"));
         return overrides

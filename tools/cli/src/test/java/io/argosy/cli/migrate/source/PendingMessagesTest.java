@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -213,6 +214,60 @@ final class PendingMessagesTest {
 
         rocketMq.append(POP_RETRIES, message -> message.id("held").body("held").reconsumeTimes(1));
         assertThat(scanAgain().unexpectedArrivals()).isEmpty();
+    }
+
+    /** A POP retry topic is not sealed, and RocketMQ can create and fill it between any two requests of a cut-over. */
+    @Test
+    void popMessageIsPendingOnceWheneverItIsRevived() throws IOException {
+        int requestCount = cutOverWithRevivalBefore(0);
+        for (int request = 1; request <= requestCount; request++) {
+            cutOverWithRevivalBefore(request);
+        }
+    }
+
+    /** Returns the number of requests up to the end of the first scan. */
+    private static int cutOverWithRevivalBefore(int request) throws IOException {
+        try (var fake = new FakeRocketMq();
+                var cluster = RocketMqCluster.open(fake.access())) {
+            String received = "{\"c\":\"workers\",\"t\":\"jobs\",\"q\":0,\"so\":0,\"pt\":300000,\"it\":5000,\"n\":1}";
+            fake.append(JOBS, message -> message.id("held").body("held"));
+            fake.putTopic(SourceTopic.of(REVIVE.topic(), 1));
+            fake.append(
+                    TIMERS,
+                    message -> with(
+                            message.body(received), "REAL_TOPIC=" + REVIVE.topic(), "TAGS=ck", "TIMER_OUT_MS=303000"));
+            fake.setTimerCheckpoint(302_000, 1);
+            var count = new AtomicInteger();
+            fake.beforeRequest = () -> {
+                if (count.getAndIncrement() == request) {
+                    fake.append(REVIVE, message -> with(message.body(received), "TAGS=ck"));
+                    fake.setTimerCheckpoint(307_000, 1);
+                    fake.append(
+                            POP_RETRIES,
+                            message -> message.id("held")
+                                    .body("held")
+                                    .storeMillis(307_000)
+                                    .reconsumeTimes(1));
+                    fake.commitOffset(SystemTopics.REVIVE_GROUP, REVIVE, 0);
+                }
+            };
+            PendingMessages messages =
+                    cluster.brokers().firstEntry().getValue().pending(Set.of("jobs"), Set.of("workers"));
+
+            String positions = messages.checkpoint();
+            Scan first = messages.scan(positions, Map.of(JOBS, 1L));
+            int requestCount = count.get();
+
+            assertThat(describe(first))
+                    .as("revived before request %d", request)
+                    .singleElement()
+                    .asString()
+                    .endsWith("workers held");
+            Scan second = messages.scan(positions, Map.of(JOBS, 1L));
+            assertThat(second.items()).isEqualTo(first.items());
+            assertThat(second.unexpectedArrivals()).isEmpty();
+            return requestCount;
+        }
     }
 
     @Test

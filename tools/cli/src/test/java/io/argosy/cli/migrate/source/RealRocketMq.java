@@ -331,8 +331,8 @@ public final class RealRocketMq implements AutoCloseable {
 
     /** Returns the access of the administrator. */
     public SourceAccess access() {
-        SourceAccess access = SourceAccess.of(NAME_SERVER).withPatience(Duration.ofMinutes(2));
-        return layout.plainAccounts().isPresent() ? access.withCredentials(ADMIN, ADMIN_SECRET) : access;
+        SourceAccess access = TestAccess.of(NAME_SERVER, Duration.ofMinutes(2));
+        return layout.plainAccounts().isPresent() ? TestAccess.asUser(access, ADMIN, ADMIN_SECRET) : access;
     }
 
     /** Returns a new client for single requests to a broker's master. */

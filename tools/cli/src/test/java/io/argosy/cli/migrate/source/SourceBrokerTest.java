@@ -150,7 +150,7 @@ final class SourceBrokerTest {
         try (FakeRocketMq stopped = new FakeRocketMq()) {
             rocketMq.register("broker-b", stopped);
         }
-        try (var impatient = RocketMqCluster.open(rocketMq.access().withPatience(Duration.ofMillis(50)))) {
+        try (var impatient = RocketMqCluster.open(TestAccess.of(rocketMq.address(), Duration.ofMillis(50)))) {
             assertThatThrownBy(() -> impatient.brokers().lastEntry().getValue().bounds(QUEUE))
                     .hasMessageContainingAll("queue 0 of topic 'orders'", "'broker-b'", "mqadmin clusterList");
         }
@@ -165,7 +165,8 @@ final class SourceBrokerTest {
         try (var cluster = RocketMqCluster.open(both)) {
             assertThat(cluster.brokers()).containsOnlyKeys("broker-a");
         }
-        assertThatThrownBy(() -> RocketMqCluster.open(SourceAccess.of(down)).close())
+        assertThatThrownBy(() -> RocketMqCluster.open(TestAccess.of(down, SourceAccess.DEFAULT_PATIENCE))
+                        .close())
                 .hasMessageContainingAll(down, "--from");
     }
 
