@@ -19,6 +19,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -85,9 +86,13 @@ class PlaintextAccessTest {
     void unauthenticatedCallerCannotKeepManyCallsOpen() throws Exception {
         ManagedChannel channel = plaintextChannel(start(SECRET, ACCESS));
         var closed = new CompletableFuture<Status>();
+        // gRPC holds back the headers of a unary call until its message follows, and sends those of a stream at once.
+        var streamingBegin = PeerAuthGrpc.getBeginMethod().toBuilder()
+                .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+                .build();
 
         for (int i = 0; i < 400; i++) {
-            channel.newCall(PeerAuthGrpc.getBeginMethod(), CallOptions.DEFAULT)
+            channel.newCall(streamingBegin, CallOptions.DEFAULT)
                     .start(
                             new ClientCall.Listener<>() {
                                 @Override
