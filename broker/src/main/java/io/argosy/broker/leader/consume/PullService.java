@@ -277,7 +277,7 @@ final class PullService implements PullByOffsetApi {
          */
         private void respondPaused(Pause pause) {
             if (usesRemotingProtocol) {
-                completion.reject(ErrorCode.FORBIDDEN, ReceiveOperation.pausedText(pause));
+                completion.reject(ErrorCode.FORBIDDEN, EmptyReceiveExplainer.pausedText(pause));
                 return;
             }
             EventLoop loop = shared.loop();

@@ -13,55 +13,36 @@ import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.group.ConsumerKind;
 import io.argosy.broker.leader.group.ReadState.Verdict;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.leases.FailingConsumerBackoff;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeasedBatch;
-import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.LostDeliveryDetector.Poll;
 import io.argosy.broker.leader.leases.ProgressReplicator;
-import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.state.command.BrokerGroupStage;
-import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
-import io.argosy.broker.state.queue.StoredMessages;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.RaftNode;
-import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.RangeDelivery;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import io.argosy.wire.route.RouteSource.TopicQueues;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One receive request of a consumer, from its arrival to its response. The request leases messages, which hides them
- * from the rest of the consumer group. It runs on the event loop; worker threads load the messages and send the
+ * from the rest of the consumer group. It runs on the event loop; a {@link ReceiveResponder} loads the messages and sends the
  * response.
  *
- * <p>Messages are returned only after a quorum has confirmed the leadership since the request arrived (design decision
- * D21), so a deposed leader delivers nothing. A waiting long poll costs one timer and one entry in a wait list. If
+ * <p>A waiting long poll costs one timer and one entry in a wait list. If
  * there is no memory for the response, the leases are undone and the request waits for memory.
  */
 final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
-
-    private static final Logger log = LoggerFactory.getLogger(ReceiveOperation.class);
 
     private static final long POLL_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -72,34 +53,32 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      */
     private static final long POLL_LIMIT_WHILE_DRAINING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final ConsumeContext shared;
+    final ConsumeContext shared;
     private final DeliveryLeadershipCheck leadershipCheck;
-    private final String group;
-    private final TopicView topic;
+    final String group;
+    final TopicView topic;
     private final int messagesMax;
-    private final int batchBytesMax;
-    private final boolean autoRenew;
+    final int batchBytesMax;
+    final boolean autoRenew;
     /** Whether the push consumer periodically extends the leases of the messages that it is still processing. */
     private final boolean clientRenewsLeases;
     /** The invisible duration that a RocketMQ SimpleConsumer has requested; 0 for a push consumer. */
-    private final long invisibleMillis;
+    final long invisibleMillis;
 
     private final long receiveAttemptKey;
     private final Optional<CacheReport> cache;
     private final long lastProposalAtArrival;
-    private final String clientId;
+    final String clientId;
     private final MessageFilter filter;
-    private final CallContext context;
-    private final Completion<Delivery> completion;
-    private final ResponseMemoryReservation memory;
+    final CallContext context;
+    final Completion<Delivery> completion;
+    final ResponseMemoryReservation memory;
 
     private Optional<ActiveSubscription> activeSubscription = Optional.empty();
     private Optional<EventLoop.Timer> timeout = Optional.empty();
     private long pollUntilNanos;
     private boolean parked;
     private boolean finished;
-    private boolean ackPromptly;
-    private boolean probe;
 
     /** @throws BrokerError if the request is invalid or not permitted */
     ReceiveOperation(
@@ -300,11 +279,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (delivery.resent()) {
             subscription.leases.onResent(delivery);
         }
-        probe = opened.backoff.isActive()
-                || shared.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId);
-        ackPromptly =
-                probe || subscription.isFifo() || subscription.stallReason() != SubscriptionDispatcher.StallReason.NONE;
-        deliver(delivery);
+        finished = true;
+        new ReceiveResponder(this, opened).deliver(delivery);
         return true;
     }
 
@@ -384,54 +360,32 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         reject(TopicAccessChecker.notFound(topic.name()));
     }
 
-    static String pausedText(Pause pause) {
-        return "the consumer group is paused until " + Instant.ofEpochMilli(pause.untilMillis()) + ": "
-                + pause.reason();
+    CompletableFuture<Void> confirmLeadership(LeasedBatch delivery) {
+        return leadershipCheck.confirm(delivery, lastProposalAtArrival);
+    }
+
+    /** Retries or fails the request after the responder has undone all its leases. */
+    void onNothingSent(ActiveSubscription opened, ReceiveResponder.Obstacle obstacle) {
+        activeSubscription = Optional.of(opened);
+        finished = false;
+        if (obstacle == ReceiveResponder.Obstacle.NO_MEMORY) {
+            awaitMemory();
+        } else if (obstacle == ReceiveResponder.Obstacle.UNREADABLE) {
+            reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
+            opened.wake();
+        } else if (obstacle == ReceiveResponder.Obstacle.ALL_SKIPPED
+                && shared.loop().nanoTime() - pollUntilNanos >= 0) {
+            respondWithoutMessages();
+            opened.wake();
+        } else {
+            onSubscriptionReady(opened);
+        }
     }
 
     private void respondWithoutMessages() {
-        Optional<Pause> pause = shared.pauseOf(group);
-        if (pause.isPresent()) {
-            reject(ErrorCode.MESSAGE_NOT_FOUND, pausedText(pause.get()));
-            return;
-        }
-        if (verdict() == Verdict.WITHHOLD) {
-            reject(
-                    ErrorCode.MESSAGE_NOT_FOUND,
-                    "remoting consumers of the group are reading this topic: stop them before using this client");
-            return;
-        }
-        SubscriptionDispatcher subscription = activeSubscription.orElseThrow().subscription;
-        Optional<FailingConsumerBackoff.BackoffStatus> waiting =
-                activeSubscription.orElseThrow().backoff.status();
-        if (waiting.isPresent() && subscription.hasMessages()) {
-            reject(
-                    ErrorCode.MESSAGE_NOT_FOUND,
-                    "all messages of this topic delivered to the group have failed since "
-                            + Instant.ofEpochMilli(waiting.get().sinceMillis())
-                            + ": the group receives one message every "
-                            + FailingConsumerBackoff.PROBE_INTERVAL_MILLIS / 1000
-                            + " s until one succeeds");
-            return;
-        }
         reject(
                 ErrorCode.MESSAGE_NOT_FOUND,
-                switch (subscription.stallReason()) {
-                    case NONE -> "no message arrived within the polling time";
-                    case IN_FLIGHT_LIMIT ->
-                        "the group has reached its limit of "
-                                + shared.config().leasesMax()
-                                + " in-flight messages for this topic: delivery resumes when messages are acknowledged or"
-                                + " their invisible duration expires";
-                    case IN_FLIGHT_MEMORY ->
-                        "the group has " + subscription.leases.count()
-                                + " in-flight messages of this topic, and the broker's memory for the in-flight messages of"
-                                + " all groups is exhausted, or this user's share of it: delivery resumes when messages are"
-                                + " acknowledged or their invisible duration expires";
-                    case BACKLOG_MEMORY ->
-                        "old messages of this topic are still unacknowledged, and the broker has no memory left to"
-                                + " track the messages after them: delivery resumes when the group acknowledges the old messages";
-                });
+                EmptyReceiveExplainer.explain(shared, activeSubscription.orElseThrow(), verdict()));
     }
 
     private void reject(ErrorCode code, String text) {
@@ -442,267 +396,5 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         finished = true;
         memory.release();
         completion.reject(rejection);
-    }
-
-    private void deliver(LeasedBatch delivery) {
-        finished = true;
-        if (activeSubscription.orElseThrow().subscription.isFifo()) {
-            deliverAfterLeasesCommit(delivery);
-            return;
-        }
-        CompletableFuture<Void> confirmed = leadershipCheck.confirm(delivery, lastProposalAtArrival);
-        workers().execute(() -> loadAndRespond(delivery, confirmed));
-    }
-
-    private Executor workers() {
-        return shared.dependencies().workers();
-    }
-
-    /**
-     * Sends messages of a FIFO topic only after their leases are committed in the Raft log. Otherwise a new leader
-     * would not know that they are in flight, and could deliver the next message with the same ordering key to another
-     * consumer.
-     */
-    private void deliverAfterLeasesCommit(LeasedBatch delivery) {
-        shared.replicator().onCommit(outcome -> {
-            if (outcome.isDone()) {
-                // No separate quorum check is needed: the successful commit proves that this replica was still the
-                // leader after the request arrived.
-                workers().execute(() -> loadAndRespond(delivery, CompletableFuture.completedFuture(null)));
-            } else if (outcome.isBusy()) {
-                deliverAfterLeasesCommit(delivery);
-            } else {
-                shared.term().responses().remove(delivery);
-                memory.release();
-                completion.notLeader();
-            }
-        });
-    }
-
-    private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
-        var loader = new LeasedMessageLoader(shared.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
-        // A delay must leave most of the invisible duration to the consumer.
-        long delayNanosMax =
-                invisibleMillis == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(invisibleMillis) / 10;
-        // Inside a stage, a read that throws also reaches onDeliveryFailed.
-        CompletableFuture<LeasedMessageLoader> loading = CompletableFuture.completedFuture(loader)
-                .thenCompose(LeasedMessageLoader::load)
-                .thenCompose(loaded -> shared.afterBacklogDelay(loaded, loaded.allMessages(), delayNanosMax));
-        Executor responder = loading.isDone() && confirmed.isDone() ? Runnable::run : workers();
-        CompletableFuture<Void> unused = loading.thenAcceptBothAsync(
-                        confirmed, (loaded, done) -> respond(delivery, loaded), responder)
-                .whenComplete((done, failure) -> {
-                    if (failure != null) {
-                        onDeliveryFailed(delivery, failure);
-                    }
-                });
-    }
-
-    private void respond(LeasedBatch delivery, LeasedMessageLoader loaded) {
-        if (!loaded.allMessages().allMatch(message -> message.isVisibleTo(group))) {
-            // Some of these messages were re-published from a dead-letter queue for another consumer group, and must be
-            // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch. Consecutive
-            // messages share a lease, so a client that confirms its messages could also confirm skipped ones. After a
-            // failover, those could count as in flight, and block their ordering keys until the lease expires.
-            memory.release();
-            shared.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), false));
-            return;
-        }
-        List<Delivery.Range> ranges = new ArrayList<>();
-        for (int i = 0; i < delivery.ranges().size(); i++) {
-            ranges.add(toRange(delivery.ranges().get(i), loaded.messages(i)));
-        }
-        String clientTopic = Namespaces.stripPrefix(context.namespace(), topic.name());
-        List<Long> expiresMillis = loaded.readExpiresMillis();
-        boolean delivered = loaded.messageCount() > 0
-                && completion.completeUnlessCancelled(new Delivery(
-                        clientTopic,
-                        ranges,
-                        ackPromptly,
-                        probe,
-                        expiresMillis,
-                        batchWaitMillis(delivery, expiresMillis)));
-        if (delivered) {
-            activeSubscription.orElseThrow().averageMessageBytes = (int) (loaded.bytes() / loaded.messageCount());
-            shared.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
-            if (autoRenew && !topic.isFifo()) {
-                completion.onResponseStalled(() -> shared.loop().execute(() -> redeliver(delivery)));
-            }
-        }
-        memory.release();
-        if (!delivered || loaded.messageCount() < delivery.messageCount()) {
-            shared.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
-        } else {
-            shared.term().responses().remove(delivery);
-        }
-    }
-
-    /** The stalled response may still arrive, so this is not safe for ordered messages. */
-    private void redeliver(LeasedBatch delivery) {
-        ActiveSubscription opened = activeSubscription.orElseThrow();
-        if (!opened.closed()) {
-            opened.subscription.leases.pushLeases.endLeasesOfStalledResponse(delivery, shared.nowMillis());
-            opened.wake();
-        }
-    }
-
-    /** Limits the wait of urgent messages, and leaves the listener half of the remaining time to live. */
-    private OptionalLong batchWaitMillis(LeasedBatch delivery, List<Long> expiresMillis) {
-        if (batchBytesMax == 0) {
-            return OptionalLong.empty();
-        }
-        boolean urgent = delivery.isUrgent()
-                || (topic.isPriority()
-                        && delivery.ranges().stream()
-                                .anyMatch(range -> range.queue().key.queueId() == topic.queueCount() - 1));
-        long waitMillis = urgent ? RangeDelivery.URGENT_BATCH_WAIT_MILLIS : Long.MAX_VALUE;
-        long nowMillis = shared.nowMillis();
-        for (long deadline : expiresMillis) {
-            if (deadline != 0) {
-                waitMillis = Math.min(waitMillis, Math.max(0, deadline - nowMillis) / 2);
-            }
-        }
-        return waitMillis == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(waitMillis);
-    }
-
-    private Delivery.Range toRange(LeasedRange slice, List<StoredMessages> messages) {
-        long groupHash = activeSubscription.orElseThrow().subscription.leases.consumerGroupHash();
-        LongFunction<String> handles = offset -> ReceiptHandle.of(slice.queue().key, groupHash, offset, slice.lease())
-                .encode(shared.brokerGroup());
-        return new Delivery.Range(slice.queue().key.queueId(), slice.lease().attempt(), handles, messages);
-    }
-
-    /** Releases the leased messages that were never sent. Then retries or fails the request if it is unanswered. */
-    private void revokeLeases(LeasedBatch delivery, Optional<LeasedMessageLoader> loading, boolean answered) {
-        ActiveSubscription opened = activeSubscription.orElseThrow();
-        if (opened.closed()) {
-            reloadSubscription(() -> revokeLeases(delivery, loading, answered), () -> {
-                shared.term().responses().remove(delivery);
-                if (!answered && !completion.isCancelled()) {
-                    completion.notLeader();
-                }
-            });
-            return;
-        }
-        boolean lost = false;
-        boolean skipped = false;
-        boolean undone = shared.term().responses().remove(delivery);
-        for (int i = 0; i < delivery.ranges().size(); i++) {
-            LeasedRange slice = delivery.ranges().get(i);
-            int queueId = slice.queue().key.queueId();
-            List<StoredMessages> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
-            List<StoredMessages> sent = answered ? loaded : List.of();
-            long min = shared.queueMessages().minOffset(topic.topicId(), queueId);
-            for (StoredMessages message : loaded) {
-                if (!message.isVisibleTo(group)) {
-                    opened.subscription.leases.skip(queueId, message.offset());
-                    skipped = true;
-                }
-            }
-            if (undone || answered) {
-                long offset = slice.firstOffset();
-                for (StoredMessages message : sent) {
-                    releaseOmittedMessages(opened, slice, offset, message.offset(), undone);
-                    offset = message.offset() + message.count();
-                }
-                releaseOmittedMessages(opened, slice, offset, slice.firstOffset() + slice.count(), undone);
-            }
-            if (min > slice.firstOffset()) {
-                lost = true;
-                opened.subscription.leases.dropBelow(queueId, min);
-            }
-        }
-        Optional<LeasedMessageLoader.Gaps> gaps = loading.flatMap(LeasedMessageLoader::gaps);
-        if (gaps.isPresent()) {
-            lost = true;
-            opened.subscription.leases.skipGaps(gaps.get().queueId(), gaps.get().intervals());
-        }
-        if (!answered && !completion.isCancelled()) {
-            if (loading.filter(LeasedMessageLoader::memoryExhausted).isPresent()) {
-                finished = false;
-                awaitMemory();
-                return;
-            }
-            if (skipped
-                    && shared.loop().nanoTime() - pollUntilNanos >= 0
-                    && loading.orElseThrow().allMessages().noneMatch(message -> message.isVisibleTo(group))) {
-                respondWithoutMessages();
-                opened.wake();
-                return;
-            }
-            if (lost || skipped) {
-                // The selected messages were deleted or compacted, or they are for another consumer group. Look for
-                // others.
-                finished = false;
-                onSubscriptionReady(opened);
-                return;
-            }
-            reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
-        }
-        opened.wake();
-    }
-
-    /**
-     * Reloads the consumer group's in-memory delivery state and runs the action on it. This is needed when an offset
-     * reset or a topic change has discarded the state that this request was using. The messages that were leased to
-     * this request remain leased to it.
-     */
-    private void reloadSubscription(Runnable action, Runnable notLeader) {
-        LeaderSubscriptions term = shared.term();
-        if (shared.dependencies().topics().topic(topic.topicId()).isEmpty()) {
-            notLeader.run();
-            return;
-        }
-        Consumer<ActiveSubscription> entered = opened -> {
-            activeSubscription = Optional.of(opened);
-            action.run();
-        };
-        term.whenLeading(() -> term.withSubscription(group, topic, entered, notLeader), notLeader);
-    }
-
-    /**
-     * Releases messages that were reserved (leased) for a response but not included in it. Normally they become
-     * available again immediately. If the client has retried its request, however, the response to the retry may have
-     * delivered them. In that case their leases are only shortened.
-     */
-    private void releaseOmittedMessages(
-            ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
-        if (undone) {
-            undoLeases(opened, slice, from, to);
-        } else if (from < to) {
-            opened.subscription.leases.pushLeases.shortenLeasesOfOmittedMessages(
-                    new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), shared.nowMillis());
-        }
-    }
-
-    private static void undoLeases(ActiveSubscription opened, LeasedRange slice, long from, long to) {
-        if (from < to) {
-            opened.subscription.leases.undoLeases(slice.queue().key.queueId(), from, (int) (to - from), slice.lease());
-        }
-    }
-
-    private void onDeliveryFailed(LeasedBatch delivery, Throwable failure) {
-        memory.release();
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        if (cause instanceof RaftNode.NotLeaderException) {
-            completion.notLeader();
-            // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
-            // available to other consumers again.
-            shared.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
-        } else {
-            log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
-            shared.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
-        }
-    }
-
-    private void revokeLeasesOfUnsentMessages(LeasedBatch delivery) {
-        ActiveSubscription opened = activeSubscription.orElseThrow();
-        if (shared.term().responses().remove(delivery) && !opened.closed()) {
-            for (LeasedRange slice : delivery.ranges()) {
-                undoLeases(opened, slice, slice.firstOffset(), slice.firstOffset() + slice.count());
-            }
-            opened.wake();
-        }
     }
 }
