@@ -22,6 +22,8 @@ public final class GroupError extends RuntimeException {
         GROUP_FULL,
         /** The members use Kafka's other protocol. The consumer must retry until they have left. */
         OTHER_PROTOCOL,
+        /** A share consumer cannot join, because the members commit offsets. */
+        NOT_A_SHARE_GROUP,
         /** The member must give up its queues, and join again. */
         FENCED_EPOCH,
         /** The member has not owned the queues of a commit since the epoch that it claims. */

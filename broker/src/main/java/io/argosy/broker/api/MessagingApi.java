@@ -15,6 +15,8 @@ public record MessagingApi(
         QueueAssignmentApi assignments,
         GroupMembershipApi members,
         GroupCoordinatorApi groups,
+        ShareGroupApi shareGroups,
+        ShareSessionApi shareSessions,
         ProducerTransactionApi producerTransactions,
         QueueLockApi queueLocks,
         TopicCreator topicCreator,

@@ -409,6 +409,8 @@ public final class LeaderWiring {
                 assignments(),
                 members(),
                 service.kafka(),
+                service.kafka().shareGroups(),
+                service.newShareSessions(loader),
                 kafkaTransactions.coordinator(),
                 new QueueLockTable(topicAccess, leadership, dependencies.timers, remotingGroupCoordinator.registry()),
                 new ProducerTopicCreator(topicResolver),

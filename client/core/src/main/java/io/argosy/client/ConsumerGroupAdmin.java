@@ -16,6 +16,7 @@ import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ConfigureGroupRequests;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +85,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         Map<String, ConfigureGroupRequest> own = new TreeMap<>();
         places.forEach((where, group) -> own.put(where, group.getSettings().getOwn()));
         long nowMillis = targets.calls().now().toEpochMilli();
-        Function<String, ConfigureGroupRequest> request = where -> SettingsRequestBuilder.configureGroupRequest(
+        Function<String, ConfigureGroupRequest> request = where -> ConfigureGroupRequests.forBrokerGroup(
                 change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done = new TreeMap<>(

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.cluster;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.PartitionName;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
@@ -64,7 +65,17 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
         /** Reads the page of the offset copy that follows the consumer group's name. Needs feature level 23. */
         COPY,
         /** See {@link ForwardedBatch#changeNotice}. Needs feature level 23. */
-        CHANGE_NOTICE;
+        CHANGE_NOTICE,
+        /**
+         * Checks that share consumers may read the topics of the queues. The result has an offset for each topic in which the
+         * consumer group has a position, or is {@code NOT_FOUND} if it does not exist. Needs feature level 23.
+         */
+        SHARE_CHECK,
+        /**
+         * Stores the consumer group's settings, and its start in each topic without a position. The offset of a queue is the time
+         * of that start, in epoch milliseconds. Needs feature level 23.
+         */
+        SHARE_START;
 
         public boolean isLookup() {
             return this == LOOK_UP || this == LOOK_UP_ALL;
@@ -75,6 +86,7 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
      * @param queues the host translates these partitions with its own map. Their offsets matter only in COMMIT and STAGE
      * @param join for STAGE, the join of the transaction, with its begin index if it is open
      * @param topicUuids for COMMIT, the UUIDs that topics must have. A host below feature level 23 may ignore them
+     * @param settings for SHARE_START, the coordinator's copy of the consumer group's settings
      */
     public record Operation(
             Kind kind,
@@ -83,7 +95,19 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
             Map<PartitionName, CommittedOffset> queues,
             GroupGeneration members,
             Optional<BranchCommand> join,
-            Map<String, UUID> topicUuids) {
+            Map<String, UUID> topicUuids,
+            ConsumerGroupSettings settings) {
+
+        public Operation(
+                Kind kind,
+                ForwardedCaller caller,
+                String group,
+                Map<PartitionName, CommittedOffset> queues,
+                GroupGeneration members,
+                Optional<BranchCommand> join,
+                Map<String, UUID> topicUuids) {
+            this(kind, caller, group, queues, members, join, topicUuids, ConsumerGroupSettings.NONE);
+        }
 
         public Operation(
                 Kind kind,
@@ -100,7 +124,7 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
             for (PartitionName queue : part.keySet()) {
                 partUuids.computeIfAbsent(queue.topic(), topicUuids::get);
             }
-            return new Operation(kind, caller, group, part, members, join, partUuids);
+            return new Operation(kind, caller, group, part, members, join, partUuids, settings);
         }
 
         /** Returns a result in which each queue has the error. */

@@ -5,6 +5,7 @@ import io.argosy.broker.api.ConsumerOffsetApi;
 import io.argosy.broker.api.FollowerPullApi;
 import io.argosy.broker.api.PullByOffsetApi;
 import io.argosy.broker.api.ReceiveAndAckApi;
+import io.argosy.broker.api.ShareSessionApi;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -162,7 +163,7 @@ public final class ConsumeService implements AutoCloseable {
                 state.features(),
                 collaborators.cluster);
         kafka = new GroupCoordinator(
-                progress, groupOffsets, members, groups, collaborators.clients, state.offsetCopies());
+                progress, groupOffsets, members, groups, collaborators.clients, state.offsetCopies(), records);
 
         shared = new ConsumeContext(
                 dependencies,
@@ -311,6 +312,7 @@ public final class ConsumeService implements AutoCloseable {
 
     private void onStoppedServing() {
         pulls.waiters().wakeTopics(any -> true);
+        ShareSessionService.onStoppedServing(term, collaborators.clients);
     }
 
     private void dropDeletedTopics() {
@@ -345,6 +347,10 @@ public final class ConsumeService implements AutoCloseable {
 
     public BatchReader newBatchReader(BatchLoader loader) {
         return new BatchReadService(shared, offsetGuard, collaborators.clients, collaborators.state, loader);
+    }
+
+    public ShareSessionApi newShareSessions(BatchLoader loader) {
+        return new ShareSessionService(shared, collaborators, leadershipCheck, kafka.shareHost(), loader);
     }
 
     /** Returns the service that prevents the redelivery of messages while an atomic send acknowledges them. */

@@ -17,6 +17,7 @@ import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
 import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveRequest;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaseTable;
 import io.argosy.broker.leader.leases.LeaseTable.HandleStatus;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.state.feature.Feature;
@@ -373,9 +374,14 @@ record ReceiveAndAckService(
                     completion.complete(EmptyResult.DONE);
                 }
             };
-            String reason = "given up by its consumer";
             deadLetters.add(new MoveRequest(
-                    subscription, queue, handle.offset(), lease, reason, MoveMode.TO_DLQ_WITH_RETRY, done));
+                    subscription,
+                    queue,
+                    handle.offset(),
+                    lease,
+                    LeaseTable.GIVEN_UP_REASON,
+                    MoveMode.TO_DLQ_WITH_RETRY,
+                    done));
         });
     }
 

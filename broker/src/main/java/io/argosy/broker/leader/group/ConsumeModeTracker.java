@@ -13,10 +13,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Replicates three facts about each consumer group, so that the next leader knows them (docs/adr/0035):
+ * Replicates four facts about each consumer group, so that the next leader knows them (docs/adr/0035):
  * <ul>
  *   <li>Whether the consumer group is in broadcast mode, in which every consumer gets every message.
  *   <li>Whether its latest consumers were all Kafka consumers.
+ *   <li>Whether it is a share group. Only the coordinator records this.
  *   <li>Whether it has connected consumers that read by offset, and since which Raft term. These are pull consumers and
  *       consumers that use RocketMQ's remoting protocol.
  * </ul>
@@ -62,9 +63,18 @@ final class ConsumeModeTracker {
         replicator.put(user, kafkaMetadataKey(group), kafka ? 1 : 0);
     }
 
+    boolean isShareGroup(String group) {
+        return replicator.get(shareMetadataKey(group)) != 0;
+    }
+
+    void setShareGroup(String user, String group, boolean isShareGroup) {
+        replicator.put(user, shareMetadataKey(group), isShareGroup ? 1 : 0);
+    }
+
     /** Deletes the consumer group's records. */
     void removeGroup(String group) {
         replicator.remove(kafkaMetadataKey(group));
+        replicator.remove(shareMetadataKey(group));
         replicator.remove(broadcastModeMetadataKey(group));
         replicator.remove(connectedGroupMetadataKey(group));
     }
@@ -136,6 +146,10 @@ final class ConsumeModeTracker {
 
     private static UUID kafkaMetadataKey(String group) {
         return PerUserLruCache.key("kafka", group).digest();
+    }
+
+    private static UUID shareMetadataKey(String group) {
+        return PerUserLruCache.key("share", group).digest();
     }
 
     private static UUID connectedGroupMetadataKey(String group) {

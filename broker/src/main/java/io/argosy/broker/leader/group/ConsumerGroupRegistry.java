@@ -309,6 +309,15 @@ public final class ConsumerGroupRegistry {
         return !new Readers(group).otherClients().isEmpty();
     }
 
+    /** Returns whether the last Kafka consumer that joined the consumer group here was a share consumer. */
+    public boolean isShareGroup(String group) {
+        return consumeModes.isShareGroup(group);
+    }
+
+    public void setShareGroup(Caller caller, String group, boolean isShareGroup) {
+        consumeModes.setShareGroup(caller.identity().user(), group, isShareGroup);
+    }
+
     boolean isRecordedAsKafka(String group) {
         return consumeModes.isKafka(group);
     }

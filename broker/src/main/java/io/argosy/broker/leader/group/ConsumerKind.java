@@ -8,6 +8,6 @@ public enum ConsumerKind {
     REMOTING,
     /** Pulls and commits offsets through gRPC. */
     PULL,
-    /** Leases and acknowledges single messages, as push and simple consumers do. */
+    /** Leases and acknowledges single messages, as push, simple and share consumers do. */
     LEASE
 }

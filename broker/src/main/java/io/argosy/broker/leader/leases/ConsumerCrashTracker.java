@@ -77,6 +77,11 @@ public final class ConsumerCrashTracker {
         }
     }
 
+    /** Returns the number of messages that are leased to the consumer, in all topics. */
+    public int leaseCount(String clientId) {
+        return consumer(clientId).leaseCount;
+    }
+
     /** Records that the consumer is known not to hold messages whose leases have just ended. */
     void onNotHeld(String clientId, int messages) {
         ConsumerState consumer = consumer(clientId);

@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.leases;
 
-
 /** Limits the new messages of one consumer group in one topic, by its unacknowledged messages and the leader's memory. */
 final class DeliveryLimits {
 

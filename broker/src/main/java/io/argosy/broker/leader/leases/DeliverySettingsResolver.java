@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.api.ShareSessionApi;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -37,6 +38,11 @@ public record DeliverySettingsResolver(
     /** Returns how long a push consumer that does not renew its leases has to acknowledge a message. */
     public Duration ackTimeout(String group, boolean fifo) {
         return groupTable.ackTimeout(group, fifo);
+    }
+
+    /** Returns how long a share consumer has to acknowledge or renew a message. */
+    public Duration lockDuration(String group) {
+        return groupTable.settings(group).ackTimeout().orElse(ShareSessionApi.LOCK_DURATION_DEFAULT);
     }
 
     /** Returns whether a filter outlasts its last consumer for a while, which all replicas must support. */

@@ -60,6 +60,11 @@ public final class LeaderSubscriptions {
         /** Tries to deliver messages. Returns true if the request stops waiting, as when served or cancelled. */
         boolean tryDeliver();
 
+        /** Returns whether a later request may get the messages that this one has left. */
+        default boolean isSelective() {
+            return false;
+        }
+
         /** Fails the request, because this replica is no longer the leader. */
         void notLeader();
 
@@ -156,7 +161,9 @@ public final class LeaderSubscriptions {
                     && waiters.peekFirst().tryDeliver()) {
                 waiters.pollFirst();
             }
-            if (subscription.hasFilters() || backoff.isActive()) {
+            boolean leftMessages =
+                    !waiters.isEmpty() && waiters.peekFirst().isSelective() && subscription.hasMessages();
+            if (subscription.hasFilters() || backoff.isActive() || leftMessages) {
                 // Try every waiting request, not only the first. A message that the first request cannot get, for
                 // example because of its filter, may suit another.
                 waiters.removeIf(WaitingRequest::tryDeliver);
@@ -271,6 +278,7 @@ public final class LeaderSubscriptions {
     private final ObjIntConsumer<ActiveSubscription> onExpiredReserved;
     private final Runnable onStoppedServing;
     private final ConsumerCrashTracker consumerCrashTracker;
+    private final ShareHolders shareHolders = new ShareHolders();
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
     private final Map<Integer, Set<ActiveSubscription>> subscriptionsByTopicId = new HashMap<>();
@@ -425,6 +433,15 @@ public final class LeaderSubscriptions {
     /** Returns whether the subscription's delivery state is in memory. A consumer's first poll loads it. */
     public boolean isLoaded(GroupTopicKey key) {
         return subscriptions.containsKey(key);
+    }
+
+    /** Returns the subscription's delivery state if {@link #withSubscription} would not have to wait for it. */
+    public Optional<ActiveSubscription> findOpen(GroupTopicKey key) {
+        return Optional.ofNullable(subscriptions.get(key)).filter(active -> active.open);
+    }
+
+    public ShareHolders shareHolders() {
+        return shareHolders;
     }
 
     public ConsumerCrashTracker consumerCrashTracker() {
@@ -881,6 +898,7 @@ public final class LeaderSubscriptions {
         long nowMillis = clock.millis();
         long startMillis = nowMillis - (consumerCrashTracker.monotonicMillis() - startMonotonicMillis);
         leases.restoreClockOffset(active.termState.clockOffset, nowMillis);
+        leases.shareLeases.releaseOrphans(shareHolders, active.key.group, nowMillis);
         leases.markInheritedLeasesMaybeUndelivered(startMillis);
         if (!active.termState.inheritedLeaseExpiriesAdjusted) {
             active.termState.inheritedLeaseExpiriesAdjusted = true;

@@ -41,6 +41,9 @@ public final class LeaseTable {
      */
     static final int UNCOUNTED_DELIVERY_FAILURES_MAX = 5;
 
+    /** The reason in the dead-letter message of a consumer that has asked for the move. */
+    public static final String GIVEN_UP_REASON = "given up by its consumer";
+
     /** How often the same messages are resent to a client that retries its receive request after a lost response. */
     private static final int LOST_RESPONSE_RESENDS_MAX = 5;
 
@@ -86,6 +89,7 @@ public final class LeaseTable {
     }
 
     public final PushLeaseAdjuster pushLeases;
+    public final ShareLeaseAdjuster shareLeases;
     public final LostDeliveryDetector lostDeliveries;
 
     private final String group;
@@ -136,6 +140,7 @@ public final class LeaseTable {
         this.deadlines = deadlines;
         this.listener = listener;
         this.pushLeases = new PushLeaseAdjuster(this, index, consumerCrashTracker);
+        this.shareLeases = new ShareLeaseAdjuster(this, index, attemptLimit, backoff);
         this.lostDeliveries = new LostDeliveryDetector(this, index, consumerCrashTracker);
     }
 
@@ -263,7 +268,7 @@ public final class LeaseTable {
     // ---- failed attempts ----
 
     /** Ends an unacknowledged attempt. Unless it was the last, the message is redelivered from the given time. */
-    private void endDeliveryAttempt(UnackedRange delivery, DeliveryFailureKind end, long visibleAtMillis) {
+    void endDeliveryAttempt(UnackedRange delivery, DeliveryFailureKind end, long visibleAtMillis) {
         if (delivery.lease.isStaleAfterSeek()) {
             endStaleLease(delivery);
             return;
@@ -300,10 +305,14 @@ public final class LeaseTable {
                 endDeliveryAttempt(
                         expired, consumerCrashTracker.classifyLeaseExpiry(expired), expired.lease.visibleAtMillis());
             }
-            if (attemptLimit.isLastAttempt(expired.lease.attempt())) {
+            boolean isRejected = expired.lease.kind() == Lease.Kind.REJECTED;
+            if (isRejected || attemptLimit.isLastAttempt(expired.lease.attempt())) {
                 endLease(expired, UnackedRange.State.MOVING_TO_DLQ);
                 attemptLimit.onAttemptsExhausted(
-                        expired.queue.key, expired.offset, expired.lease, expired.failureKind.reason());
+                        expired.queue.key,
+                        expired.offset,
+                        expired.lease,
+                        isRejected ? GIVEN_UP_REASON : expired.failureKind.reason());
             } else {
                 requeue(expired);
             }
@@ -317,6 +326,10 @@ public final class LeaseTable {
             delivery.queue.poisonMessageDetector.waitingSuspects.add(delivery);
         } else {
             delivery.queue.redeliverable.put(delivery.offset, delivery);
+            int attempts = delivery.lease.attempt();
+            if (attempts > 0 && attemptLimit.isLastAttempt(attempts + 1)) {
+                delivery.queue.lastAttempts.put(delivery.offset, delivery);
+            }
         }
         delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblockMessageGroupOf(delivery.offset));
         listener.onRedeliverable(delivery);
@@ -560,7 +573,7 @@ public final class LeaseTable {
         return valid == count;
     }
 
-    private void ack(ReceiptHandle handle, int count) {
+    void ack(ReceiptHandle handle, int count) {
         QueueDeliveryState queue = queue(handle.queueId());
         long first = handle.offset();
         backoff.onSuccess();
@@ -914,6 +927,7 @@ public final class LeaseTable {
         addToConsumer(delivery, -delivery.count());
         if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
+            delivery.queue.lastAttempts.remove(delivery.offset);
             delivery.queue.poisonMessageDetector.waitingSuspects.remove(delivery);
         }
         index.remove(delivery);

@@ -23,6 +23,8 @@ public final class QueueDeliveryState {
 
     /** The messages that wait for redelivery, except {@link PoisonMessageDetector#waitingSuspects}. */
     final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
+    /** The part of {@link #redeliverable} that has failed before, and whose next attempt is the last. */
+    final NavigableMap<Long, UnackedRange> lastAttempts = new TreeMap<>();
     /** The part of {@link #deliveries} in the state {@link UnackedRange.State#EXPIRED}. */
     final NavigableMap<Long, UnackedRange> expired = new TreeMap<>();
     /**

@@ -5,6 +5,7 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongPredicate;
@@ -14,7 +15,9 @@ record QueueLeaser(LeaseTable leases, SubscriptionFilters filters, MessageExpiry
 
     /** Leases messages of a queue that is not FIFO. */
     void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
-        if (request.filter().matchesAll()) {
+        if (request.lastAttempts() == SubscriptionDispatcher.LastAttempts.ONLY) {
+            redeliverInOrder(queue, queue.lastAttempts, offset -> true, request, batch);
+        } else if (request.filter().matchesAll()) {
             leaseUnfiltered(queue, redelivery, request, batch);
         } else {
             leaseMessagesMatchingFilter(queue, redelivery, request, batch);
@@ -134,9 +137,21 @@ record QueueLeaser(LeaseTable leases, SubscriptionFilters filters, MessageExpiry
     /** Redelivers at most one suspected poison message, and then the other waiting messages, lowest offset first. */
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
         redeliverSuspect(queue, wanted, request, batch);
-        for (Map.Entry<Long, UnackedRange> next = queue.redeliverable.firstEntry();
+        LongPredicate selected = request.lastAttempts() == SubscriptionDispatcher.LastAttempts.EXCLUDED
+                ? wanted.and(offset -> !queue.lastAttempts.containsKey(offset))
+                : wanted;
+        redeliverInOrder(queue, queue.redeliverable, selected, request, batch);
+    }
+
+    private void redeliverInOrder(
+            QueueDeliveryState queue,
+            NavigableMap<Long, UnackedRange> waiting,
+            LongPredicate wanted,
+            LeaseRequest request,
+            LeasedBatch batch) {
+        for (Map.Entry<Long, UnackedRange> next = waiting.firstEntry();
                 next != null && batch.messageCount() < request.messagesMax() && !expiry.isQueueBlocked();
-                next = queue.redeliverable.higherEntry(next.getKey())) {
+                next = waiting.higherEntry(next.getKey())) {
             UnackedRange delivery = next.getValue();
             if (wanted.test(delivery.offset) && expiry.admit(queue, delivery.offset)) {
                 grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);

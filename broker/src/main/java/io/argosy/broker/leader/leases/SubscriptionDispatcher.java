@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
 /**
@@ -28,6 +29,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      *
      * @param onePerMessageGroup whether to deliver at most one message per message group (ordering key), because the client
      *     may process the messages of a response concurrently
+     * @param queues selects the IDs of the queues that may be read
      */
     public record LeaseRequest(
             int messagesMax,
@@ -37,12 +39,53 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             long nonce,
             Lease.Kind kind,
             boolean onePerMessageGroup,
-            MessageFilter filter) {
+            MessageFilter filter,
+            IntPredicate queues,
+            LastAttempts lastAttempts) {
+
+        /** Creates a request for any message of any queue. */
+        public LeaseRequest(
+                int messagesMax,
+                String clientId,
+                long receiveAttemptKey,
+                long visibleAtMillis,
+                long nonce,
+                Lease.Kind kind,
+                boolean onePerMessageGroup,
+                MessageFilter filter) {
+            this(
+                    messagesMax,
+                    clientId,
+                    receiveAttemptKey,
+                    visibleAtMillis,
+                    nonce,
+                    kind,
+                    onePerMessageGroup,
+                    filter,
+                    queueId -> true,
+                    LastAttempts.INCLUDED);
+        }
 
         private LeaseRequest forSingleMessage() {
             return new LeaseRequest(
-                    1, clientId, receiveAttemptKey, visibleAtMillis, nonce, kind, onePerMessageGroup, filter);
+                    1,
+                    clientId,
+                    receiveAttemptKey,
+                    visibleAtMillis,
+                    nonce,
+                    kind,
+                    onePerMessageGroup,
+                    filter,
+                    queues,
+                    lastAttempts);
         }
+    }
+
+    /** Whether a request gets the messages that have failed before, and are dead-lettered if they fail again. */
+    public enum LastAttempts {
+        INCLUDED,
+        EXCLUDED,
+        ONLY
     }
 
     /** The unacknowledged messages that a subscription may have even if the leader's memory is exhausted. */
@@ -134,6 +177,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     public boolean hasMessages() {
         return !readyQueues.isEmpty();
+    }
+
+    /** Returns whether one of the queues has a message for {@link LastAttempts#ONLY}. */
+    public boolean hasLastAttempt(IntPredicate queueIds) {
+        for (QueueDeliveryState queue : readyQueues) {
+            if (!queue.lastAttempts.isEmpty() && queueIds.test(queue.key.queueId())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     boolean hasFilters() {
@@ -242,6 +295,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
         for (int turns = readyQueues.size(); turns > 0 && batch.messageCount() < request.messagesMax; turns--) {
             QueueDeliveryState queue = readyQueues.pollFirst();
+            if (!request.queues.test(queue.key.queueId())) {
+                readyQueues.addLast(queue);
+                continue;
+            }
             queue.inReadyQueues = false;
             expiry.beginQueue();
             if (redelivery == Redelivery.NONE && limits.remainingUnackedCapacity(redelivery) > 0) {

@@ -14,7 +14,7 @@
  * (none)          IN_FLIGHT       a consumer receives the message, or a new leader loads its lease
  * IN_FLIGHT       IN_FLIGHT       the lease is renewed, changed or negatively acknowledged, or its consumer is gone
  * IN_FLIGHT       AWAITING_RETRY  the lease expires and attempts remain, or the response was never sent
- * IN_FLIGHT       MOVING_TO_DLQ   the lease of the last attempt expires
+ * IN_FLIGHT       MOVING_TO_DLQ   the lease of the last attempt expires, or a share consumer rejects the message
  * AWAITING_RETRY  IN_FLIGHT       the message is redelivered, or reserved for a move to the dead-letter queue
  * (none)          EXPIRED         a receive request reaches a message whose time to live has ended
  * AWAITING_RETRY  EXPIRED         likewise

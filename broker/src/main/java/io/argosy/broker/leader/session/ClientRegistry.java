@@ -376,10 +376,25 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     /** Adds or updates a member of a Kafka consumer group. Every leader loads these from the log, so none is reported. */
     public void putKafkaMember(String key, String group, String address, List<String> topics) {
+        putKafkaConsumer(
+                key,
+                ClientKind.PULL_CONSUMER,
+                ClientLibraryInfo.ofKafkaMember(address, KnownClient.UNKNOWN),
+                group,
+                topics);
+    }
+
+    /** Adds or updates a share consumer's session, which is renewed and removed like a member. It connects to the leader. */
+    public void putShareConsumer(String key, String group, String address, List<String> topics) {
+        putKafkaConsumer(key, ClientKind.PUSH_CONSUMER, ClientLibraryInfo.ofShareConsumer(address), group, topics);
+    }
+
+    private void putKafkaConsumer(
+            String key, ClientKind type, ClientLibraryInfo library, String group, List<String> topics) {
         TrackedClient client = getOrAdd(key);
         if (renewKafkaMember(key)) {
-            client.library = ClientLibraryInfo.ofKafkaMember(address, KnownClient.UNKNOWN);
-            client.type = ClientKind.PULL_CONSUMER;
+            client.library = library;
+            client.type = type;
             client.group = group;
             client.replica = selfId;
             onSubscriptions(

@@ -15,6 +15,8 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
 import io.argosy.broker.leader.cluster.MetadataLeader.Confirmation;
 import io.argosy.broker.leader.cluster.ReportedTopics;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -147,9 +149,18 @@ final class BrokerGroupRpcCodec {
                             .map(join -> ByteString.copyFrom(join.encode()))
                             .orElse(ByteString.EMPTY))
                     .putAllTopicUuids(mapValues(operation.topicUuids(), UUID::toString))
+                    .setSettings(encodeSettings(operation))
                     .addAllQueues(encodeOffsets(operation.queues()));
         }
         return request.build();
+    }
+
+    private static ByteString encodeSettings(Operation operation) {
+        if (operation.settings().equals(ConsumerGroupSettings.NONE)) {
+            return ByteString.EMPTY;
+        }
+        return ByteString.copyFrom(
+                new ConfigureConsumerGroup(0, operation.group(), operation.settings(), true).encode());
     }
 
     static ForwardOffsetsResponse encode(List<Result> results) {
@@ -322,7 +333,11 @@ final class BrokerGroupRpcCodec {
                 Optional.of(operation.getBranch())
                         .filter(bytes -> !bytes.isEmpty())
                         .map(bytes -> BranchCommand.decode(bytes.asReadOnlyByteBuffer())),
-                mapValues(operation.getTopicUuidsMap(), UUID::fromString));
+                mapValues(operation.getTopicUuidsMap(), UUID::fromString),
+                operation.getSettings().isEmpty()
+                        ? ConsumerGroupSettings.NONE
+                        : ConfigureConsumerGroup.decode(operation.getSettings().asReadOnlyByteBuffer())
+                                .settings());
     }
 
     private static <A, B> Map<String, B> mapValues(Map<String, A> values, Function<A, B> convert) {

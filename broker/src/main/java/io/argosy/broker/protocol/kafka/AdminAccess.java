@@ -71,7 +71,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         requireAny(call, DESCRIBING, resource, name);
     }
 
-    /** Like {@link #requireDescribe}, for the settings of a topic or a broker. */
+    /** Like {@link #requireDescribe}, for the settings of a topic, a group or a broker. */
     void requireDescribeConfigs(KafkaCall<?> call, Resource resource, String name) {
         requireAny(call, List.of(Action.KAFKA_DESCRIBE_CONFIGS), resource, name);
     }
@@ -97,6 +97,14 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         manageProblem(call, operation, resource, name).ifPresent(problem -> {
             throw deny(call, resource, wanted, change + " is not allowed: " + problem);
         });
+    }
+
+    /** Resetting a share group's offsets needs the same permissions as committing offsets does. */
+    void requireSubscribe(KafkaCall<?> call, Resource resource, String name) {
+        if (!authorizer.allows(call.context(), Action.SUBSCRIBE, resource, name)) {
+            AccessPermission wanted = AccessPermission.forAction(Action.SUBSCRIBE, resource, name);
+            throw deny(call, resource, wanted, wanted.denialText(userOf(call)));
+        }
     }
 
     /** As in Kafka, an ACL that allows deleting a consumer group's offsets also needs Read on their topic. */
@@ -172,7 +180,13 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         List<Action> candidates = switch (resource) {
             case CLUSTER ->
                 List.of(Action.KAFKA_IDEMPOTENT_WRITE, Action.KAFKA_DESCRIBE, Action.KAFKA_DESCRIBE_CONFIGS);
-            case GROUP -> List.of(Action.KAFKA_READ, Action.KAFKA_DESCRIBE, Action.KAFKA_DELETE);
+            case GROUP ->
+                List.of(
+                        Action.KAFKA_READ,
+                        Action.KAFKA_DESCRIBE,
+                        Action.KAFKA_DELETE,
+                        Action.KAFKA_DESCRIBE_CONFIGS,
+                        Action.KAFKA_ALTER_CONFIGS);
             case TRANSACTION -> List.of(Action.KAFKA_WRITE, Action.KAFKA_DESCRIBE);
             case TOPIC ->
                 List.of(

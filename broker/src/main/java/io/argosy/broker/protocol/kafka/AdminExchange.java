@@ -207,6 +207,16 @@ final class AdminExchange {
         return sendAs(PassedOnBy.getDefaultInstance(), target, method, request, any -> retriableError);
     }
 
+    /** Like {@link #query}, on the leader. The response can have the code {@code NOT_FOUND}. */
+    <Q, A extends Message> CompletableFuture<A> findOnLeader(
+            BrokerGroup target, MethodDescriptor<Q, A> method, Q request) {
+        requireTimeForStep();
+        return checked(
+                target,
+                admin.queryLeader(target, method, request),
+                code -> code == AdminCode.ADMIN_CODE_NOT_FOUND ? KafkaError.NONE : retriableError);
+    }
+
     private <Q, A extends Message> CompletableFuture<A> sendAs(
             PassedOnBy caller,
             BrokerGroup target,

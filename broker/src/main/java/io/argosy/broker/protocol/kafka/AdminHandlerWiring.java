@@ -32,6 +32,10 @@ record AdminHandlerWiring(
         add(DescribeGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
         add(ConsumerGroupDescribe.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
         add(DeleteGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::delete);
+        add(ShareGroupDescribe.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
+        add(DescribeShareGroupOffsets.API, NOT_COORDINATOR, ShareOffsetHandler::new, ShareOffsetHandler::describe);
+        add(AlterShareGroupOffsets.API, NOT_COORDINATOR, ShareOffsetHandler::new, ShareOffsetHandler::alter);
+        add(DeleteShareGroupOffsets.API, NOT_COORDINATOR, ShareOffsetHandler::new, ShareOffsetHandler::delete);
         add(OffsetDelete.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::deleteOffsets);
         add(
                 ListTransactions.API,

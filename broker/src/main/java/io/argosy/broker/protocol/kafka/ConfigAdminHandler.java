@@ -12,6 +12,7 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 record ConfigAdminHandler(AdminExchange exchange) {
     private static final byte TOPIC = 2;
     private static final byte BROKER = 4;
+    private static final byte GROUP = 32;
 
     /** The memory for the settings of one resource, with their synonyms. */
     private static final long DESCRIPTION_BYTES = 4096;
@@ -53,6 +55,10 @@ record ConfigAdminHandler(AdminExchange exchange) {
 
     private CompletableFuture<List<Config>> configsOf(DescribeConfigs.Resource resource, TopicLookup topics) {
         String name = resource.resourceName();
+        if (resource.resourceType() == GROUP) {
+            exchange.access.requireDescribeConfigs(exchange.call, Resource.GROUP, name);
+            return describeGroup(name, topics).thenApply(copies -> GroupConfigs.describe(copies.newestSettings()));
+        }
         if (isBroker(resource.resourceType(), name, topics.cluster)) {
             // The empty name asks for the defaults that were changed at run time.
             return name.isEmpty()
@@ -71,6 +77,13 @@ record ConfigAdminHandler(AdminExchange exchange) {
                     }
                     return configs.ofTopic(topic);
                 }));
+    }
+
+    private CompletableFuture<GroupCopies> describeGroup(String name, TopicLookup topics) {
+        ResourceNames.groupNameError(name).ifPresent(problem -> {
+            throw new AdminRejection(KafkaError.INVALID_GROUP_ID, problem);
+        });
+        return GroupCopies.describe(exchange, topics.cluster, name);
     }
 
     /** Asks the leader, because the lookup on a follower waits only for changes that affect routes. */
@@ -93,7 +106,7 @@ record ConfigAdminHandler(AdminExchange exchange) {
             return false;
         }
         if (type != BROKER) {
-            throw new AdminRejection(KafkaError.INVALID_REQUEST, "only topics and brokers have Kafka settings");
+            throw new AdminRejection(KafkaError.INVALID_REQUEST, "only topics, groups and brokers have Kafka settings");
         }
         exchange.access.requireDescribeConfigs(exchange.call, Resource.CLUSTER, "");
         if (!name.isEmpty()) {
@@ -170,6 +183,9 @@ record ConfigAdminHandler(AdminExchange exchange) {
     private CompletableFuture<?> alter(
             IncrementalAlterConfigs.Resource resource, TopicLookup topics, boolean resetsOthers, boolean validateOnly) {
         String name = resource.resourceName();
+        if (resource.resourceType() == GROUP) {
+            return alterGroup(resource, topics, resetsOthers, validateOnly);
+        }
         if (isBroker(resource.resourceType(), name, topics.cluster)) {
             throw AdminRejection.invalidConfig(
                     "Kafka clients cannot change a broker's settings; edit its configuration file");
@@ -190,6 +206,19 @@ record ConfigAdminHandler(AdminExchange exchange) {
                     previous -> alterIn(host, topic, resource, resetsOthers, /* validateOnly= */ false));
         }
         return done;
+    }
+
+    private CompletableFuture<?> alterGroup(
+            IncrementalAlterConfigs.Resource resource, TopicLookup topics, boolean resetsOthers, boolean validateOnly) {
+        String name = resource.resourceName();
+        exchange.access.requireManage(
+                exchange.call, Action.KAFKA_ALTER_CONFIGS, Resource.GROUP, name, "changing a group's settings");
+        TopicConfigChange.requireWellFormed(resource.configs());
+        return describeGroup(name, topics).thenCompose(copies -> {
+            var change = GroupConfigs.toRequest(
+                    resource.configs(), copies.newestSettings().isEmpty(), resetsOthers);
+            return copies.configure(validateOnly ? List.of() : copies.available(), change);
+        });
     }
 
     private CompletableFuture<?> alterIn(

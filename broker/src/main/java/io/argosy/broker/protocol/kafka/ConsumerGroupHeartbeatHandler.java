@@ -31,7 +31,7 @@ record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements
     private static final int UNCHANGED_TIMEOUT = -1;
 
     /** Member IDs appear in logs and in the list of clients. */
-    private static final Pattern MEMBER_ID = Pattern.compile("[ -~]{1," + MEMBER_ID_CHARS_MAX + "}");
+    static final Pattern MEMBER_ID = Pattern.compile("[ -~]{1," + MEMBER_ID_CHARS_MAX + "}");
 
     @Override
     public void handle(Request request, KafkaCall<Response> call) {
@@ -113,7 +113,7 @@ record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements
                 .collect(Collectors.toSet());
     }
 
-    private static Response encode(ReconcileResult result) {
+    static Response encode(ReconcileResult result) {
         Optional<Assignment> assignment = result.assignment()
                 .map(partitions -> new Assignment(Partition.byTopic(partitions).entrySet().stream()
                         .map(topic -> new TopicPartitions(topic.getKey().id(), topic.getValue()))
@@ -128,7 +128,7 @@ record ConsumerGroupHeartbeatHandler(GroupCoordinatorApi coordinator) implements
                 assignment.orElse(null));
     }
 
-    private static Response rejected(KafkaError error, String reason) {
+    static Response rejected(KafkaError error, String reason) {
         return new Response(0, error, reason, null, 0, 0, null);
     }
 }

@@ -76,6 +76,7 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
             case ILLEGAL_SESSION_TIMEOUT -> KafkaError.INVALID_SESSION_TIMEOUT;
             case GROUP_FULL -> KafkaError.GROUP_MAX_SIZE_REACHED;
             case OTHER_PROTOCOL -> KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
+            case NOT_A_SHARE_GROUP -> KafkaError.GROUP_ID_NOT_FOUND;
             case FENCED_EPOCH -> KafkaError.FENCED_MEMBER_EPOCH;
             case STALE_EPOCH -> KafkaError.STALE_MEMBER_EPOCH;
             case INSTANCE_IN_USE -> KafkaError.UNRELEASED_INSTANCE_ID;

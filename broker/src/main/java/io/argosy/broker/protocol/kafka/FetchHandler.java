@@ -191,9 +191,13 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         return quotaDelayNanos > 0;
     }
 
-    /** A response has about one second of the user's quotas at most, so that the throttle time stays short. */
     @Override
     public int bytesMax() {
+        return responseBytesMax(call);
+    }
+
+    /** A response has about one second of the user's quotas at most, so that the throttle time stays short. */
+    static int responseBytesMax(KafkaCall<?> call) {
         long wanted = Math.min(RESPONSE_BYTES_MAX, call.rateLimit(Quota.BYTES_OUT));
         return (int) call.responseBudget().suggestedReservationBytes(wanted, FREE_MEMORY_DIVISOR);
     }

@@ -37,7 +37,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Handles ListGroups, DescribeGroups, ConsumerGroupDescribe, DeleteGroups and OffsetDelete, on the coordinator. Offsets are stored with their
+ * Handles ListGroups, DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe, DeleteGroups and OffsetDelete, on the coordinator. Offsets are stored with their
  * topic, so a consumer group without members may exist only in other broker groups.
  */
 record GroupAdminHandler(AdminExchange exchange) {
@@ -73,7 +73,7 @@ record GroupAdminHandler(AdminExchange exchange) {
         return exchange.after(exchange.services.metadata().describeCluster(), next);
     }
 
-    private List<ListGroups.Group> select(ListGroups.Request request, Map<String, GroupGeneration> groups) {
+    private List<ListGroups.Group> select(ListGroups.Request request, Map<String, FoundGroup> groups) {
         Predicate<String> states = filter(request.statesFilter());
         Predicate<String> types = filter(request.typesFilter());
         return groups.entrySet().stream()
@@ -91,11 +91,11 @@ record GroupAdminHandler(AdminExchange exchange) {
     }
 
     /** Finds the named consumer groups, or all of them. The result is empty if this replica is not the coordinator. */
-    private CompletableFuture<Optional<Map<String, GroupGeneration>>> findGroups(
+    private CompletableFuture<Optional<Map<String, FoundGroup>>> findGroups(
             Cluster cluster, Optional<Set<String>> names) {
         return exchange.after(exchange.services.api().groups().inspect(names), coordinated -> {
             if (coordinated.isEmpty()) {
-                return completedFuture(coordinated);
+                return completedFuture(Optional.empty());
             }
             Map<String, GroupGeneration> groups = new ConcurrentSkipListMap<>(coordinated.get());
             Optional<NavigableSet<String>> missing = names.map(wanted -> wanted.stream()
@@ -105,10 +105,19 @@ record GroupAdminHandler(AdminExchange exchange) {
             Consumer<String> add = name -> groups.putIfAbsent(name, GroupGeneration.NONE);
             return missing.map(wanted -> forEachNamedGroup(cluster, wanted, add))
                     .orElseGet(() -> forEachGroup(cluster, add))
-                    .thenApply(done -> {
+                    .thenCompose(done -> {
                         groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
-                        return Optional.of(groups);
+                        return withShareGroups(groups);
                     });
+        });
+    }
+
+    private CompletableFuture<Optional<Map<String, FoundGroup>>> withShareGroups(Map<String, GroupGeneration> groups) {
+        return exchange.after(exchange.services.api().shareGroups().inspect(groups.keySet()), shareGroups -> {
+            Map<String, FoundGroup> found = new TreeMap<>();
+            groups.forEach((name, generation) ->
+                    found.put(name, new FoundGroup(generation, Optional.ofNullable(shareGroups.get(name)))));
+            return completedFuture(Optional.of(found));
         });
     }
 
@@ -197,7 +206,7 @@ record GroupAdminHandler(AdminExchange exchange) {
     }
 
     /** Starts one lookup for all names that the caller may see, and returns the access to its result. */
-    private Function<String, CompletableFuture<Optional<GroupGeneration>>> lookUp(List<String> names) {
+    Function<String, CompletableFuture<Optional<FoundGroup>>> lookUp(List<String> names) {
         Set<String> visible = names.stream()
                 .filter(name -> exchange.access.mayDescribe(exchange.call, Resource.GROUP, name))
                 .collect(Collectors.toSet());
@@ -226,8 +235,17 @@ record GroupAdminHandler(AdminExchange exchange) {
                 .thenApply(results -> new ConsumerGroupDescribe.Response(0, results));
     }
 
+    CompletableFuture<ShareGroupDescribe.Response> describe(ShareGroupDescribe.Request request) {
+        return describe(
+                        request.groupIds(),
+                        request.includeAuthorizedOperations(),
+                        GroupDescriptions::share,
+                        GroupDescriptions::rejectedShareGroup)
+                .thenApply(results -> new ShareGroupDescribe.Response(0, results));
+    }
+
     private interface Converter<V> {
-        V convert(String name, Optional<GroupGeneration> found, Predicate<String> isHidden, int operations);
+        V convert(String name, Optional<FoundGroup> found, Predicate<String> isHidden, int operations);
     }
 
     private <V> CompletableFuture<List<V>> describe(
@@ -276,8 +294,8 @@ record GroupAdminHandler(AdminExchange exchange) {
                 .thenApply(results -> new DeleteGroups.Response(0, results));
     }
 
-    private CompletableFuture<DeleteGroups.Result> delete(String name, GroupGeneration group, Cluster cluster) {
-        if (!group.members().isEmpty()) {
+    private CompletableFuture<DeleteGroups.Result> delete(String name, FoundGroup group, Cluster cluster) {
+        if (group.hasMembers()) {
             throw hasMembers(name);
         }
         return withOffsetCopies(Set.of(name), copies -> deleteEverywhere(name, cluster, copies));
@@ -341,16 +359,16 @@ record GroupAdminHandler(AdminExchange exchange) {
                 unlessMissing(KafkaError.NON_EMPTY_GROUP));
     }
 
-    private static Function<AdminCode, KafkaError> unlessMissing(KafkaError error) {
+    static Function<AdminCode, KafkaError> unlessMissing(KafkaError error) {
         return code -> code == AdminCode.ADMIN_CODE_NOT_FOUND ? KafkaError.NONE : error;
     }
 
-    private static GroupGeneration require(String name, Optional<GroupGeneration> found) {
+    static FoundGroup require(String name, Optional<FoundGroup> found) {
         return found.orElseThrow(
                 () -> new AdminRejection(KafkaError.GROUP_ID_NOT_FOUND, "there is no consumer group " + name));
     }
 
-    private static AdminRejection hasMembers(String name) {
+    static AdminRejection hasMembers(String name) {
         return new AdminRejection(
                 KafkaError.NON_EMPTY_GROUP, "consumer group " + name + " has members; stop them first");
     }
@@ -374,10 +392,11 @@ record GroupAdminHandler(AdminExchange exchange) {
                 .thenApply(responses -> responses.get(0));
     }
 
-    private CompletableFuture<OffsetDelete.Response> deleteOffsets(
-            OffsetDelete.Request request, GroupGeneration group) {
+    private CompletableFuture<OffsetDelete.Response> deleteOffsets(OffsetDelete.Request request, FoundGroup found) {
+        GroupGeneration group = found.generation();
         // The subscriptions of other kinds of members are opaque.
-        if (!group.members().isEmpty() && !group.protocolType().equals("consumer")) {
+        if (found.hasShareMembers()
+                || (!group.members().isEmpty() && !group.protocolType().equals("consumer"))) {
             throw hasMembers(request.groupId());
         }
         Set<String> subscribed = group.members().stream()

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.kafka;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.ShareGroupApi;
 import io.argosy.broker.protocol.kafka.ConsumerGroupDescribe.Assignment;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Member;
@@ -23,10 +24,23 @@ final class GroupDescriptions {
 
     private GroupDescriptions() {}
 
-    static ListGroups.Group listed(String name, GroupGeneration group) {
+    static ListGroups.Group listed(String name, FoundGroup found) {
+        if (found.shareGroup().isPresent()) {
+            return new ListGroups.Group(name, "share", shareStateOf(found), "share");
+        }
+        GroupGeneration group = found.generation();
         return group.isAssignedByBroker()
                 ? new ListGroups.Group(name, group.protocolType(), consumerStateOf(group), "consumer")
                 : new ListGroups.Group(name, group.protocolType(), classicStateOf(group), "classic");
+    }
+
+    private static String shareStateOf(FoundGroup group) {
+        return group.hasShareMembers() ? STABLE : "Empty";
+    }
+
+    /** As in Kafka, the requests about the other types of group do not find a share group. */
+    private static Optional<GroupGeneration> generationOf(Optional<FoundGroup> found) {
+        return found.filter(group -> group.shareGroup().isEmpty()).map(FoundGroup::generation);
     }
 
     private static String classicStateOf(GroupGeneration group) {
@@ -43,9 +57,10 @@ final class GroupDescriptions {
 
     /** Unlike Kafka, this also describes the members of the consumer protocol, so that older tools see them. */
     static DescribeGroups.Group classic(
-            String name, Optional<GroupGeneration> found, Predicate<String> isHidden, int operations) {
-        String state = found.map(GroupDescriptions::classicStateOf).orElse("Dead");
-        GroupGeneration group = found.orElse(GroupGeneration.NONE);
+            String name, Optional<FoundGroup> found, Predicate<String> isHidden, int operations) {
+        String state =
+                generationOf(found).map(GroupDescriptions::classicStateOf).orElse("Dead");
+        GroupGeneration group = generationOf(found).orElse(GroupGeneration.NONE);
         boolean stable = state.equals(STABLE);
         List<DescribeGroups.Member> members = new ArrayList<>();
         for (Member member : group.members()) {
@@ -76,8 +91,8 @@ final class GroupDescriptions {
 
     /** Clients try this request first, and send DescribeGroups after GROUP_ID_NOT_FOUND, which is therefore not logged. */
     static ConsumerGroupDescribe.Group consumer(
-            String name, Optional<GroupGeneration> found, Predicate<String> isHidden, int operations) {
-        GroupGeneration group = found.orElse(GroupGeneration.NONE);
+            String name, Optional<FoundGroup> found, Predicate<String> isHidden, int operations) {
+        GroupGeneration group = generationOf(found).orElse(GroupGeneration.NONE);
         if (name.isEmpty()) {
             throw new AdminRejection(KafkaError.INVALID_GROUP_ID, "the consumer group must not be blank");
         }
@@ -88,9 +103,7 @@ final class GroupDescriptions {
         if (group.members().stream()
                 .flatMap(member -> member.profile().topics().stream())
                 .anyMatch(isHidden)) {
-            throw new AdminRejection(
-                    KafkaError.TOPIC_AUTHORIZATION_FAILED,
-                    "consumer group " + name + " reads a topic that this user may not describe");
+            throw readsHiddenTopic(name);
         }
         return new ConsumerGroupDescribe.Group(
                 KafkaError.NONE,
@@ -102,6 +115,51 @@ final class GroupDescriptions {
                 group.protocol(),
                 group.members().stream().map(GroupDescriptions::describe).toList(),
                 operations);
+    }
+
+    private static AdminRejection readsHiddenTopic(String name) {
+        return new AdminRejection(
+                KafkaError.TOPIC_AUTHORIZATION_FAILED,
+                "consumer group " + name + " reads a topic that this user may not describe");
+    }
+
+    static ShareGroupDescribe.Group share(
+            String name, Optional<FoundGroup> found, Predicate<String> isHidden, int operations) {
+        if (name.isEmpty()) {
+            throw new AdminRejection(KafkaError.INVALID_GROUP_ID, "the share group must not be blank");
+        }
+        ShareGroupApi.ShareGroup group = found.flatMap(FoundGroup::shareGroup)
+                .orElseThrow(
+                        () -> new AdminRejection(KafkaError.GROUP_ID_NOT_FOUND, "there is no share group " + name));
+        List<ShareGroupDescribe.Member> members = new ArrayList<>();
+        for (ShareGroupApi.ShareMember member : group.members()) {
+            if (member.topics().stream().anyMatch(isHidden)) {
+                throw readsHiddenTopic(name);
+            }
+            members.add(new ShareGroupDescribe.Member(
+                    member.id(),
+                    member.rack().orElse(null),
+                    member.epoch(),
+                    member.clientName(),
+                    "/" + HostPortFormat.host(member.address()),
+                    member.topics(),
+                    assignmentOf(member.assignment())));
+        }
+        return new ShareGroupDescribe.Group(
+                KafkaError.NONE,
+                null,
+                name,
+                shareStateOf(found.orElseThrow()),
+                group.epoch(),
+                group.epoch(),
+                "simple",
+                members,
+                operations);
+    }
+
+    static ShareGroupDescribe.Group rejectedShareGroup(String name, AdminRejection rejection) {
+        return new ShareGroupDescribe.Group(
+                rejection.error, rejection.reason, name, "", 0, 0, "", List.of(), AuthorizedOperations.NOT_REPORTED);
     }
 
     static ConsumerGroupDescribe.Group rejected(String name, KafkaError error, String reason) {

@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that change single settings of topics. */
+/** The messages that change single settings of topics and share groups. */
 final class IncrementalAlterConfigs {
     static final KafkaApi<Request, AlterConfigs.Response> API =
             new KafkaApi<>(44, 0, 1, 1, Request.class, AlterConfigs.Response.class);

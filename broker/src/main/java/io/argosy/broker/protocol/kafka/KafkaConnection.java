@@ -237,7 +237,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         AccessTable current = protocol.users.authorizer().table();
         if (current != permissions) {
             permissions = current;
-            calls.stream().filter(call -> call.api == Fetch.API).forEach(KafkaCall::drain);
+            calls.stream()
+                    .filter(call -> call.api == Fetch.API || call.api == ShareFetch.API)
+                    .forEach(KafkaCall::drain);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.kafka;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -12,14 +13,17 @@ import org.jspecify.annotations.Nullable;
 final class KafkaHandlerTable {
     private static final Pattern SOFTWARE_NAME = Pattern.compile("\\p{Alnum}([\\p{Alnum}.-]*\\p{Alnum})?");
 
-    /** Consoles choose their requests by this version. It is 4.0-IV3, which has KIP-848 and KIP-890, but no share groups. */
+    /** Consoles choose their requests by this version. It is 4.0-IV3, which has KIP-848 and KIP-890, but no streams groups. */
     private static final ApiVersions.FinalizedFeature METADATA_VERSION =
             new ApiVersions.FinalizedFeature("metadata.version", (short) 25, (short) 25);
 
     private static final ApiVersions.FinalizedFeature TRANSACTION_VERSION =
             new ApiVersions.FinalizedFeature("transaction.version", (short) 2, (short) 2);
 
-    private static final List<ApiVersions.SupportedFeature> SUPPORTED = Stream.of(METADATA_VERSION, TRANSACTION_VERSION)
+    private static final ApiVersions.FinalizedFeature SHARE_VERSION =
+            new ApiVersions.FinalizedFeature("share.version", (short) 1, (short) 1);
+    private static final List<ApiVersions.SupportedFeature> SUPPORTED = Stream.of(
+                    METADATA_VERSION, TRANSACTION_VERSION, SHARE_VERSION)
             .map(feature -> new ApiVersions.SupportedFeature(
                     feature.name(), feature.minVersionLevel(), feature.maxVersionLevel()))
             .toList();
@@ -29,6 +33,7 @@ final class KafkaHandlerTable {
     private final Map<Integer, Entry<?, ?>> entries = new TreeMap<>();
 
     private BooleanSupplier hasTransactions = () -> false;
+    private BooleanSupplier hasShareGroups = () -> false;
 
     KafkaHandlerTable() {
         add(ApiVersions.API, this::listVersions);
@@ -42,6 +47,10 @@ final class KafkaHandlerTable {
     /** Makes ApiVersions offer the transaction protocol of KIP-890 while the condition holds. */
     void offerTransactionsWhile(BooleanSupplier condition) {
         hasTransactions = condition;
+    }
+
+    void offerShareGroupsWhile(BooleanSupplier condition) {
+        hasShareGroups = condition;
     }
 
     /** Returns null if the version is not advertised. ApiVersions accepts any version, so that clients can negotiate. */
@@ -66,14 +75,20 @@ final class KafkaHandlerTable {
             call.respond(new ApiVersions.Response(error, List.of(), 0, List.of(), null, List.of()));
         } else {
             call.setClientSoftware(request.clientSoftwareName(), request.clientSoftwareVersion());
-            boolean transactions = hasTransactions.getAsBoolean();
+            List<ApiVersions.FinalizedFeature> finalized = new ArrayList<>(List.of(METADATA_VERSION));
+            if (hasTransactions.getAsBoolean()) {
+                finalized.add(TRANSACTION_VERSION);
+            }
+            if (hasShareGroups.getAsBoolean()) {
+                finalized.add(SHARE_VERSION);
+            }
             call.respond(new ApiVersions.Response(
                     KafkaError.NONE,
                     entries.values().stream().map(entry -> rangeOf(entry.api())).toList(),
                     0,
                     SUPPORTED,
-                    transactions ? 1L : 0L,
-                    transactions ? List.of(METADATA_VERSION, TRANSACTION_VERSION) : List.of(METADATA_VERSION)));
+                    finalized.size() - 1L,
+                    finalized));
         }
     }
 

@@ -7,6 +7,7 @@ import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.server.listener.NonGrpcProtocol;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.WorkerPools;
@@ -52,6 +53,7 @@ public final class KafkaHandlerWiring {
         LeadershipView leadership = services.leadership();
         KafkaHandlerTable handlers = handlers(
                 services.api(), services.metadata(), routing, leadership, services.timers(), validators, access);
+        handlers.offerShareGroupsWhile(() -> services.features().isOn(Feature.SHARE_GROUPS));
         new AdminHandlerWiring(handlers, services, admin, access).register();
         var startupRejection = KafkaAdmission.startupRejection(leadership, isCaughtUp);
         return new KafkaProtocol(
@@ -100,6 +102,10 @@ public final class KafkaHandlerWiring {
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
         handlers.add(ConsumerGroupHeartbeat.API, new ConsumerGroupHeartbeatHandler(api.groups()));
+        handlers.add(ShareGroupHeartbeat.API, new ShareGroupHeartbeatHandler(api.shareGroups()));
+        var shareSessions = new ShareSessionHandler(api.shareSessions(), cluster);
+        handlers.add(ShareFetch.API, shareSessions::fetch);
+        handlers.add(ShareAcknowledge.API, shareSessions::acknowledge);
         var topicIds = new TopicIdResolver(cluster);
         var commits = new OffsetCommitHandler(api.groups(), cluster, topicIds);
         handlers.add(

@@ -22,6 +22,7 @@ record LimitResponses(int version, KafkaError error, String message) {
     private static final Set<String> KEYS = Set.of(
             "name",
             "topic",
+            "topicName",
             "topicId",
             "index",
             "partitionIndex",
@@ -69,6 +70,8 @@ record LimitResponses(int version, KafkaError error, String message) {
                 values[i] = error;
             } else if (field.type() == Scalar.RECORDS) {
                 values[i] = OutgoingBytes.EMPTY;
+            } else if (field.accessor().getReturnType() == CurrentLeader.class && field.tag() < 0) {
+                values[i] = CurrentLeader.UNKNOWN;
             } else if (field.accessor().getName().equals("errorMessage")) {
                 values[i] = message;
             } else if (!hasError

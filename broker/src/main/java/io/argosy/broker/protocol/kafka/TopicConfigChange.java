@@ -37,7 +37,7 @@ final class TopicConfigChange {
 
     // The operations of a change.
     private static final byte SET = 0;
-    private static final byte DELETE = 1;
+    static final byte DELETE = 1;
     private static final byte APPEND = 2;
     private static final byte SUBTRACT = 3;
 

@@ -277,7 +277,9 @@ public enum Feature {
     /** The stored hosts of an ordered topic have UUIDs, and outlast its deletion. An older replica would drop them. */
     ORDERED_HOST_UUIDS(23, "an ordered topic keeps the queues of a replaced broker group"),
     /** The IMPORT command, and the imported forms of RELEASE and HOLD. */
-    IMPORT(23, "migration from RocketMQ with messages and offsets");
+    IMPORT(23, "migration from RocketMQ with messages and offsets"),
+    /** The leases of share consumers, and of the messages that they reject. An older replica could not decode them. */
+    SHARE_GROUPS(23, "Kafka share groups");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

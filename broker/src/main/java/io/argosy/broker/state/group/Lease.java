@@ -34,7 +34,11 @@ public record Lease(
         /**
          * A short lease that a push consumer keeps renewing while it processes the message. Requires feature level 11.
          */
-        RENEWABLE(2);
+        RENEWABLE(2),
+        /** The lease of a Kafka share consumer, which ends with its session. Requires feature level 23. */
+        SHARE(3),
+        /** A share consumer has rejected the message, which any leader must dead-letter. Requires feature level 23. */
+        REJECTED(4);
 
         final int code;
 
@@ -47,6 +51,8 @@ public record Lease(
                 case 0 -> TIMED;
                 case 1 -> PUSH;
                 case 2 -> RENEWABLE;
+                case 3 -> SHARE;
+                case 4 -> REJECTED;
                 default -> throw new IllegalArgumentException("unknown kind of lease: " + code);
             };
         }
@@ -58,7 +64,7 @@ public record Lease(
 
     /** Returns whether a push consumer holds the message. Such a lease also ends when the consumer goes away. */
     public boolean autoRenew() {
-        return kind != Kind.TIMED;
+        return kind == Kind.PUSH || kind == Kind.RENEWABLE;
     }
 
     public Lease withVisibleAt(long millis) {
@@ -73,6 +79,11 @@ public record Lease(
      */
     public Lease asReleased(boolean counts, long millis) {
         return new Lease(counts ? attempt : attempt - 1, millis, receiptNonce, "", 0, Kind.TIMED, failure);
+    }
+
+    /** Returns a copy of this lease after its consumer has given up on the message. */
+    public Lease asRejected(long millis) {
+        return new Lease(attempt, millis, receiptNonce, "", 0, Kind.REJECTED, failure);
     }
 
     /** Returns whether the message has reached any consumer. */

@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordBatchSlicer;
+import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.raft.OpenFileRange;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -47,11 +48,23 @@ public record FetchedRecordBatch(
         if (offset <= baseOffset) {
             return this;
         }
-        RecordBatch whole = RecordBatch.of(batch);
-        int first = (int) (offset - baseOffset);
-        RecordBatch rest = new RecordBatchSlicer(whole, whole.codec())
-                .slice(IntStream.range(first, whole.count()).toArray(), first);
-        return new FetchedRecordBatch(offset, endOffset, rest.bytes());
+        return slice(offset, endOffset, RecordBatch.of(batch).codec());
+    }
+
+    /** Returns the records in [first, end), or the whole batch if they are most of it, or would be no smaller. */
+    public FetchedRecordBatch reducedTo(long first, long end) {
+        if (2 * (end - first) > endOffset - baseOffset) {
+            return this;
+        }
+        FetchedRecordBatch part = slice(first, end, RecordCodec.NONE);
+        return part.sizeBytes() < sizeBytes() ? part : this;
+    }
+
+    private FetchedRecordBatch slice(long first, long end, RecordCodec codec) {
+        int firstIndex = (int) (first - baseOffset);
+        int[] indexes = IntStream.range(firstIndex, (int) (end - baseOffset)).toArray();
+        RecordBatch part = new RecordBatchSlicer(RecordBatch.of(batch), codec).slice(indexes, firstIndex);
+        return new FetchedRecordBatch(first, end, part.bytes());
     }
 
     private boolean isMarker() {

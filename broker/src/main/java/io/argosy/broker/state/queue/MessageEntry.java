@@ -396,6 +396,18 @@ public final class MessageEntry {
             ByteBuffer marker = RecordBatchBuilder.skipMarker(range.timestampMillis());
             return new FetchedRecordBatch(range.endOffset() - 1, range.endOffset(), marker);
         }
+        return toVisibleRecordBatch(range, bytesMax);
+    }
+
+    /** Like {@link #toRecordBatch}, for a consumer group that leases; empty if it must skip the messages. */
+    public Optional<FetchedRecordBatch> toRecordBatchFor(String group, ConsecutiveMessageRange range, int bytesMax) {
+        if (isLost() || !targetGroup().orElse(group).equals(group)) {
+            return Optional.empty();
+        }
+        return Optional.of(toVisibleRecordBatch(range, bytesMax));
+    }
+
+    private FetchedRecordBatch toVisibleRecordBatch(ConsecutiveMessageRange range, int bytesMax) {
         int first = range.firstOrdinal() - firstOrdinal();
         if (format == Format.RECORDS) {
             RecordBatch batch = asRecords().batch();

@@ -145,7 +145,7 @@ final class ProduceStreamTest {
                 new ReplicaId(1),
                 new MessagingApi(
                         null, publisher, null, null, null, null, null, null, null, null, null, null, null, null, null,
-                        null, null),
+                        null, null, null, null),
                 /* batchReader= */ null,
                 /* metadata= */ null,
                 /* readReplicas= */ null,

@@ -14,7 +14,7 @@ import java.net.InetSocketAddress;
  * @param version the library version; for the Argosy client, it starts with the library name
  * @param address the remote address of the connection, which may be a proxy
  * @param namespace the namespace that the client reports
- * @param isKafka whether the client is a member of a Kafka consumer group
+ * @param isKafka whether the client is a Kafka producer, or a Kafka consumer that commits offsets
  */
 public record ClientLibraryInfo(
         String language, String version, String address, String namespace, KnownClient client, boolean isKafka) {
@@ -48,6 +48,11 @@ public record ClientLibraryInfo(
     /** Describes a member of a Kafka consumer group. */
     public static ClientLibraryInfo ofKafkaMember(String address, KnownClient client) {
         return new ClientLibraryInfo("", "kafka", address, "", client, true);
+    }
+
+    /** Describes a Kafka share consumer. It leases messages, so the rules for members that commit offsets do not apply. */
+    public static ClientLibraryInfo ofShareConsumer(String address) {
+        return new ClientLibraryInfo("", "kafka-share", address, "", KnownClient.UNKNOWN, false);
     }
 
     private static String truncate(String text) {

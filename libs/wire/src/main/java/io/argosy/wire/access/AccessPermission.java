@@ -87,10 +87,11 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         private boolean isEnforcedOn(Resource resource) {
             return switch (this) {
                 case PUBLISH, SUBSCRIBE, DESCRIBE, MANAGE, KAFKA_DESCRIBE -> true;
-                case KAFKA_READ, KAFKA_DELETE -> resource == Resource.TOPIC || resource == Resource.GROUP;
+                case KAFKA_READ, KAFKA_DELETE, KAFKA_ALTER_CONFIGS ->
+                    resource == Resource.TOPIC || resource == Resource.GROUP;
                 case KAFKA_WRITE -> resource == Resource.TOPIC || resource == Resource.TRANSACTION;
-                case KAFKA_CREATE, KAFKA_ALTER, KAFKA_ALTER_CONFIGS -> resource == Resource.TOPIC;
-                case KAFKA_DESCRIBE_CONFIGS -> resource == Resource.TOPIC || resource == Resource.CLUSTER;
+                case KAFKA_CREATE, KAFKA_ALTER -> resource == Resource.TOPIC;
+                case KAFKA_DESCRIBE_CONFIGS -> resource != Resource.TRANSACTION;
                 case KAFKA_IDEMPOTENT_WRITE -> resource == Resource.CLUSTER;
                 case KAFKA_ALL -> resource != Resource.CLUSTER;
             };

@@ -6,9 +6,9 @@ import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
+import io.argosy.wire.protocol.ConfigureGroupRequests;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ public final class GroupSettingsByBrokerGroup {
     ConfigureGroupRequest buildRequest(Group brokerGroup, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
                 settings.values().stream().flatMap(Optional::stream).toList();
-        return SettingsRequestBuilder.configureGroupRequest(change, settingsIn(brokerGroup), all, nowMillis).toBuilder()
+        return ConfigureGroupRequests.forBrokerGroup(change, settingsIn(brokerGroup), all, nowMillis).toBuilder()
                 .setCreate(change.getCreate() || (settingsIn(brokerGroup).isEmpty() && !all.isEmpty()))
                 .build();
     }

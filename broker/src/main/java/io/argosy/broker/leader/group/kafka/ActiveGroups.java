@@ -32,6 +32,7 @@ final class ActiveGroups {
 
     final UndoneMemberTracker undoneMembers = new UndoneMemberTracker();
 
+    final ShareMembers shareMembers;
     private final LocalOffsetService local;
     private final ProgressLog progress;
     private final LeaseContext context;
@@ -54,6 +55,7 @@ final class ActiveGroups {
         this.members = local.members();
         this.groups = members.groups;
         this.copyTable = copyTable;
+        this.shareMembers = new ShareMembers(memory());
     }
 
     long epoch() {
@@ -74,6 +76,7 @@ final class ActiveGroups {
             return;
         }
         members.clear();
+        shareMembers.clear();
         forwarder = null;
         epoch = currentEpoch;
         if (view.isLeader() && current != members.term) {

@@ -19,9 +19,11 @@ import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.ShareGroupApi;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.group.ConsumerGroupRegistry;
+import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.group.ProgressLog;
 import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator.Assignment;
 import io.argosy.broker.leader.leases.LeaseContext;
@@ -62,6 +64,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     private final OffsetHost host;
     private final ActiveGroups active;
     private final OffsetRequests offsetRequests;
+    private final ShareHost shareHost;
+    private final ShareGroupApi shareGroups;
 
     public GroupCoordinator(
             ProgressLog progress,
@@ -69,7 +73,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             KafkaMembership members,
             ConsumerGroupRegistry registry,
             ClientRegistry clients,
-            OffsetCopyTable copyTable) {
+            OffsetCopyTable copyTable,
+            ConsumerMetadataReplicator records) {
         this.progress = progress;
         this.context = progress.context();
         this.groupOffsets = groupOffsets;
@@ -77,9 +82,20 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
         this.groups = members.groups;
         var changes = new OffsetChangeNotifier(groupOffsets, registry, context.leadership());
         this.local = new LocalOffsetService(progress, groupOffsets, members, registry, clients, changes);
-        this.host = new OffsetHost(local, members);
+        this.shareHost = new ShareHost(progress, groupOffsets, registry);
+        this.host = new OffsetHost(local, members, shareHost);
         this.active = new ActiveGroups(local, copyTable);
         this.offsetRequests = new OffsetRequests(active, local);
+        this.shareGroups =
+                new ShareGroupCoordinator(new ShareGroupStart.Dependencies(active, local, shareHost, records));
+    }
+
+    public ShareGroupApi shareGroups() {
+        return shareGroups;
+    }
+
+    public ShareHost shareHost() {
+        return shareHost;
     }
 
     public GroupOffsets offsets() {
@@ -150,7 +166,12 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
             GroupCompletion<?> completion,
             Consumer<KafkaGroup<?>> action) {
         Consumer<KafkaGroup<?>> admitHere = group -> {
+            if (active.shareMembers.hasMembers(name)) {
+                throw group.error(
+                        Reason.INCOMPATIBLE_PROTOCOL, "has share consumers: stop them first, or use another group.id");
+            }
             local.admitTopics(caller, name, topics);
+            local.registry().setShareGroup(caller, name, false);
             action.accept(group);
         };
         active.forwarder()
@@ -360,6 +381,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
     public void runMaintenance() {
         active.syncLeadership();
         members.renewAll();
+        active.shareMembers.expire(progress.loop().nanoTime());
         active.forwarder().ifPresent(hosts -> hosts.syncMembers(groups.keySet()));
     }
 

@@ -162,6 +162,7 @@ final class HostLink {
                 + operation.members().members().stream()
                         .mapToLong(HostLink::bytesOf)
                         .sum()
+                + operation.settings().encode().length
                 + operation.topicUuids().keySet().stream()
                         .mapToLong(topic -> TOPIC_UUID_BYTES + topic.length())
                         .sum();

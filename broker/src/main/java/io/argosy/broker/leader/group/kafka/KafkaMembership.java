@@ -223,7 +223,7 @@ public final class KafkaMembership implements KafkaMembers {
      * Returns the start of a member ID, by which operators recognize the application. It is printable ASCII, because member IDs
      * appear in logs and in a {@link ClientKey}.
      */
-    static String idPrefixOf(String name) {
+    public static String idPrefixOf(String name) {
         StringBuilder prefix = new StringBuilder();
         name.substring(0, Math.min(name.length(), GroupCoordinatorApi.ID_PREFIX_CHARS_MAX))
                 .codePoints()

@@ -280,7 +280,7 @@ final class OffsetForwarder {
         return fitting;
     }
 
-    private HostLink link(UUID host) {
+    HostLink link(UUID host) {
         return copies.of(host).link;
     }
 }

@@ -37,6 +37,7 @@ final class OffsetHost {
 
     private final LocalOffsetService local;
     private final KafkaMembership members;
+    private final ShareHost shareHost;
     private Stamp latest = new Stamp(new UUID(0, 0), BrokerGroupDirectory.NO_EPOCH, 0, 0);
 
     /** Completes when all offsets that were received for branches are applied. */
@@ -44,7 +45,8 @@ final class OffsetHost {
 
     volatile Function<BranchCommand, CompletableFuture<?>> joiner = CompletableFuture::completedFuture;
 
-    OffsetHost(LocalOffsetService local, KafkaMembership members) {
+    OffsetHost(LocalOffsetService local, KafkaMembership members, ShareHost shareHost) {
+        this.shareHost = shareHost;
         this.local = local;
         this.members = members;
     }
@@ -116,6 +118,9 @@ final class OffsetHost {
                         completion);
                 afterStaging(completion, lookUp);
                 return completion.result();
+            }
+            case SHARE_CHECK, SHARE_START -> {
+                return shareHost.execute(operation);
             }
             case CHANGE_NOTICE -> throw BrokerError.retryLater("this broker group is not the coordinator");
             case COPY -> {

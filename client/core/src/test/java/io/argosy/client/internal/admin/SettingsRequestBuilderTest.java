@@ -7,6 +7,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicPermission;
+import io.argosy.wire.protocol.ConfigureGroupRequests;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -55,14 +56,14 @@ final class SettingsRequestBuilderTest {
                 .setPauseMillis(0)
                 .build();
 
-        assertThat(SettingsRequestBuilder.configureGroupRequest(
+        assertThat(ConfigureGroupRequests.forBrokerGroup(
                         change, Optional.empty(), List.of(newest), LAGGING_CLOCK_MILLIS))
                 .isEqualTo(change.toBuilder()
                         .setCreate(true)
                         .setAttempts(5)
                         .setChangedMillis(201)
                         .build());
-        assertThat(SettingsRequestBuilder.configureGroupRequest(change, Optional.of(newest), List.of(newest), 300))
+        assertThat(ConfigureGroupRequests.forBrokerGroup(change, Optional.of(newest), List.of(newest), 300))
                 .isEqualTo(change.toBuilder().setChangedMillis(300).build());
     }
 }

@@ -1,0 +1,92 @@
+package io.argosy.broker.api;
+
+import io.argosy.broker.state.queue.FetchedRecordBatch;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Leases messages as Kafka record batches to share consumers (docs/adr/0149). A lease belongs to one session, and ends with it.
+ * Any replica opens a session, but only the leader serves its requests.
+ */
+public interface ShareSessionApi {
+
+    /** How long a lease lasts unless its consumer group has an acknowledgement timeout of its own. */
+    Duration LOCK_DURATION_DEFAULT = Duration.ofSeconds(30);
+
+    /**
+     * @param clientName the start of the name by which operators recognize the member
+     * @throws BrokerError if the name of the consumer group is invalid, or the caller may not use it
+     */
+    Session openSession(Caller caller, String group, String memberId, String clientName);
+
+    /** One member's requests to this replica. A request may start only after the previous one has ended. */
+    interface Session extends AutoCloseable {
+
+        /**
+         * Applies the acknowledgements, and then waits until it can lease messages or the time is up. It completes after the
+         * acknowledgements are committed.
+         *
+         * @return the action that ends the wait early
+         */
+        Runnable fetch(CallContext context, Request request, Sink sink, Completion<Result> completion);
+
+        /** Releases the unacknowledged messages, each of which spends a delivery attempt. */
+        @Override
+        void close();
+    }
+
+    /** What a consumer has decided about a message. */
+    enum Decision {
+        ACCEPT,
+        /** Spends an attempt, and redelivers the message after the consumer group's retry delay. */
+        RELEASE,
+        /** Moves the message to the dead-letter queue. */
+        REJECT,
+        /** Restarts the lock duration. */
+        RENEW
+    }
+
+    /** A decision about the offsets in [first, end). */
+    record Acknowledgement(long first, long end, Decision decision) {}
+
+    /**
+     * @param queues the IDs of the queues to read, by topic
+     * @param pollsHostsInTurn whether the consumer asks no other broker group during this request
+     */
+    record Request(
+            Map<QueueName, List<Acknowledgement>> acknowledgements,
+            Map<String, Set<Integer>> queues,
+            int recordsMax,
+            Duration waitMax,
+            boolean pollsHostsInTurn) {}
+
+    /** Collects the batches of a response. One thread calls it at a time. */
+    interface Sink {
+
+        /** Returns the size of a response that the client accepts, and for which the broker has memory now. */
+        int bytesMax();
+
+        /**
+         * Appends a copy of the batch, which is valid only during this call. It can have records that are not leased.
+         *
+         * @return false if there is no memory for it
+         */
+        boolean add(QueueName queue, FetchedRecordBatch batch);
+    }
+
+    /** The leased offsets in [first, end), each of which has a record in the sink. */
+    record Acquired(long first, long end, int attempt) {}
+
+    /**
+     * @param acknowledgementErrors {@code INVALID_RECEIPT_HANDLE} if the session did not hold all messages. The decisions about
+     *     the others have taken effect
+     * @param acquired sorted by offset
+     */
+    record Result(
+            Map<QueueName, BrokerError> acknowledgementErrors,
+            Map<QueueName, BrokerError> fetchErrors,
+            Map<QueueName, List<Acquired>> acquired,
+            Duration lockDuration) {}
+}

@@ -1,0 +1,536 @@
+package io.argosy.cli;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.BrokerInternals;
+import io.argosy.embedded.topology.Topology;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListGroupsOptions;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.ShareGroupDescription;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Kafka's share consumer and admin client on three broker groups. Each test has a topic and a share group of the same name. */
+final class ShareGroupsTest extends GrowingCluster {
+
+    private static final Duration POLL = Duration.ofMillis(50);
+
+    private Admin admin;
+    private KafkaProducer<String, String> producer;
+
+    @Override
+    Topology withSettings(Topology topology) {
+        return topology.withSetting("client.kafkaLocalAdmin", "true");
+    }
+
+    @BeforeAll
+    void connect() throws Exception {
+        start(3);
+        awaitAllLeaders();
+        admin = Admin.create(settings());
+        producer = new KafkaProducer<>(settings(), new StringSerializer(), new StringSerializer());
+    }
+
+    @AfterAll
+    void disconnect() {
+        producer.close(Duration.ZERO);
+        admin.close(Duration.ZERO);
+    }
+
+    @Test
+    @Order(1)
+    void newShareGroupGetsOnlyNewerRecordsAlsoOfAddedPartitionsAndLaterTopics() throws Exception {
+        create("jobs");
+        send("jobs", "old", 0, 1, 2);
+        try (var consumer = subscribe("jobs", List.of("jobs", "later"), "allow.auto.create.topics", "false")) {
+            awaitAssignment(consumer, "jobs", 3);
+            send("jobs", "new", 0, 1, 2);
+            admin.createPartitions(Map.of("jobs", NewPartitions.increaseTo(4)))
+                    .all()
+                    .get();
+            create("later");
+            send("later", "first", 0, 1, 2);
+            try (var refreshed = new KafkaProducer<>(settings(), new StringSerializer(), new StringSerializer())) {
+                refreshed.send(new ProducerRecord<>("jobs", 3, null, "added")).get();
+            }
+
+            assertThat(poll(consumer, 7))
+                    .containsExactlyInAnyOrder("0 new", "1 new", "2 new", "3 added", "0 first", "1 first", "2 first");
+            assertThat(consumer.commitSync().values()).allMatch(Optional::isEmpty);
+            assertThat(runForJson("group describe jobs").get("lag").asLong()).isZero();
+            assertThat(run("client list --group jobs").out()).contains("kafka-share");
+        }
+        assertThat(configs("jobs"))
+                .containsEntry("share.auto.offset.reset", "latest")
+                .containsEntry("share.delivery.count.limit", "5");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"batch_optimized", "record_limit"})
+    @Order(1)
+    void eightConsumersShareOnePartition(String mode) throws Exception {
+        admin.createTopics(List.of(new NewTopic(mode, 1, (short) 1))).all().get();
+        set(mode, "share.auto.offset.reset", "earliest").get();
+        List<KafkaShareConsumer<String, String>> consumers = new ArrayList<>();
+        try {
+            for (int i = 0; i < 8; i++) {
+                consumers.add(subscribe(mode, List.of(mode), "share.acquire.mode", mode, "max.poll.records", "10"));
+            }
+            await().pollInSameThread().until(() -> {
+                consumers.forEach(consumer -> consumer.poll(Duration.ofMillis(1)));
+                return describe(mode).map(group -> group.members().size()).orElse(0) == 8;
+            });
+            for (int i = 0; i < 2000; i++) {
+                var unused = producer.send(new ProducerRecord<>(mode, 0, null, "job " + i));
+            }
+            producer.flush();
+
+            int[] counts = new int[8];
+            await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
+                for (int i = 0; i < 8; i++) {
+                    counts[i] += consumers.get(i).poll(Duration.ofMillis(5)).count();
+                }
+                return IntStream.of(counts).sum() >= 2000;
+            });
+
+            assertThat(IntStream.of(counts).sum()).isEqualTo(2000);
+            assertThat(IntStream.of(counts)).allMatch(count -> count >= 100);
+        } finally {
+            consumers.parallelStream().forEach(KafkaShareConsumer::close);
+        }
+    }
+
+    @Test
+    @Order(1)
+    void onlyTheRecordThatCrashesItsConsumerIsDeadLetteredAndReturnsIntact() throws Exception {
+        create("poison");
+        set("poison", "share.auto.offset.reset", "earliest").get();
+        set("poison", "share.delivery.count.limit", "2").get();
+        var poison = new ProducerRecord<>("poison", 1, "key", "poison");
+        poison.headers().add("trace", new byte[] {0, -1});
+        for (int i = 0; i < 500; i++) {
+            var unused = producer.send(i == 4 ? poison : new ProducerRecord<>("poison", i % 3, null, "job " + i));
+        }
+        producer.flush();
+
+        Set<String> processed = new HashSet<>();
+        await().pollInSameThread().atMost(Duration.ofMinutes(2)).until(() -> {
+            processUntilCrash("poison", processed);
+            return lagOf("poison") == 0;
+        });
+
+        assertThat(processed).hasSize(499);
+        assertThat(runForJson("dlq show poison").get("items")).hasSize(1);
+        runOk("g1", "dlq redrive poison --only-this-group");
+        try (var consumer = subscribe("poison", List.of("poison"))) {
+            ConsumerRecord<String, String> redriven = pollRecords(consumer, 1).get(0);
+            assertThat(redriven.key()).isEqualTo("key");
+            assertThat(redriven.value()).isEqualTo("poison");
+            assertThat(redriven.headers().lastHeader("trace").value()).containsExactly(0, -1);
+        }
+        set("bystander", "share.auto.offset.reset", "earliest").get();
+        try (var consumer = subscribe("bystander", List.of("poison"))) {
+            assertThat(poll(consumer, 500)).hasSize(500);
+            await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("bystander") == 0);
+        }
+    }
+
+    /** The records of a poll are acknowledged together, so a crash fails them all. */
+    private void processUntilCrash(String topic, Set<String> processed) {
+        try (var consumer = subscribe(topic, List.of(topic))) {
+            await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
+                List<String> values = new ArrayList<>();
+                consumer.poll(POLL).forEach(record -> values.add(record.value()));
+                if (values.contains("poison")) {
+                    return true;
+                }
+                processed.addAll(values);
+                return values.isEmpty() && lagOf(topic) == 0;
+            });
+        }
+    }
+
+    @Test
+    @Order(1)
+    void abortedRecordsAreSkippedAndOtherProtocolsAreRead() throws Exception {
+        create("mixed");
+        set("mixed", "share.auto.offset.reset", "earliest").get();
+        try (var transactional = new KafkaProducer<>(
+                settings("transactional.id", "t"), new StringSerializer(), new StringSerializer())) {
+            transactional.initTransactions();
+            for (String outcome : List.of("aborted", "committed", "aborted")) {
+                transactional.beginTransaction();
+                for (int i = 0; i < (outcome.equals("aborted") ? 2000 : 1); i++) {
+                    var unused = transactional.send(new ProducerRecord<>("mixed", 0, null, outcome));
+                }
+                transactional.flush();
+                if (outcome.equals("aborted")) {
+                    transactional.abortTransaction();
+                } else {
+                    transactional.commitTransaction();
+                }
+            }
+        }
+        runOk("g1", "produce mixed --queue 2 -m native");
+
+        try (var consumer = subscribe("mixed", List.of("mixed"), "max.poll.records", "1")) {
+            assertThat(poll(consumer, 2)).containsExactlyInAnyOrder("0 committed", "2 native");
+            await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("mixed") == 0);
+        }
+    }
+
+    @Test
+    @Order(1)
+    void pauseRenewalAndRejectionWork() throws Exception {
+        create("explicit");
+        set("explicit", "share.auto.offset.reset", "earliest").get();
+        set("explicit", "share.record.lock.duration.ms", "60000").get();
+        try (var consumer = subscribe("explicit", List.of("explicit"), "share.acknowledgement.mode", "explicit")) {
+            awaitAssignment(consumer, "explicit", 3);
+            runOk("g1", "group pause explicit --for 1h --reason maintenance");
+            send("explicit", "job", 1);
+            assertThat(consumer.poll(Duration.ofMillis(700))).isEmpty();
+            runOk("g1", "group resume explicit");
+
+            consumer.acknowledge(pollRecords(consumer, 1).get(0), AcknowledgeType.RENEW);
+            assertThat(consumer.acquisitionLockTimeoutMs()).contains(60_000);
+            ConsumerRecord<String, String> renewed = pollRecords(consumer, 1).get(0);
+            assertThat(renewed.deliveryCount()).contains((short) 1);
+            consumer.acknowledge(renewed, AcknowledgeType.REJECT);
+            assertThat(consumer.commitSync().values()).hasSize(1).allMatch(Optional::isEmpty);
+        }
+        await().untilAsserted(() -> assertThat(run("dlq show explicit").out()).contains("given up by its consumer"));
+    }
+
+    @Test
+    @Order(1)
+    void adminClientDescribesResetsAndDeletes() throws Exception {
+        create("managed");
+        send("managed", "old", 0, 1, 1, 2);
+        var second = new TopicPartition("managed", 1);
+        try (var consumer = subscribe("managed", List.of("managed"))) {
+            awaitAssignment(consumer, "managed", 3);
+            assertThat(describe("managed").orElseThrow().groupState()).isEqualTo(GroupState.STABLE);
+            assertRejected(
+                    admin.alterShareGroupOffsets("managed", Map.of(second, 0L)).all(),
+                    GroupNotEmptyException.class,
+                    "");
+            assertRejected(
+                    admin.deleteShareGroupOffsets("managed", Set.of("managed")).all(),
+                    GroupNotEmptyException.class,
+                    "");
+            assertRejected(admin.deleteShareGroups(List.of("managed")).all(), GroupNotEmptyException.class, "");
+        }
+        assertThat(describe("managed").orElseThrow().groupState()).isEqualTo(GroupState.EMPTY);
+        assertThat(admin.listGroups(ListGroupsOptions.forShareGroups()).all().get())
+                .map(GroupListing::groupId)
+                .contains("managed");
+        assertThat(admin.listGroups(ListGroupsOptions.forConsumerGroups()).all().get())
+                .map(GroupListing::groupId)
+                .doesNotContain("managed");
+        assertThat(offsets("managed")).containsExactly("0: 1 lag 0", "1: 2 lag 0", "2: 1 lag 0");
+
+        admin.alterShareGroupOffsets("managed", Map.of(second, 1L, new TopicPartition("managed", 2), 0L))
+                .all()
+                .get();
+
+        assertThat(offsets("managed")).containsExactly("0: 1 lag 0", "1: 1 lag 1", "2: 0 lag 1");
+        try (var consumer = subscribe("managed", List.of("managed"))) {
+            assertThat(poll(consumer, 2)).containsExactlyInAnyOrder("1 old", "2 old");
+        }
+        admin.deleteShareGroupOffsets("managed", Set.of("managed")).all().get();
+        assertThat(offsets("managed")).isEmpty();
+        admin.deleteShareGroups(List.of("managed")).all().get();
+        assertThat(describe("managed")).isEmpty();
+    }
+
+    @Test
+    @Order(1)
+    void resetCreatesAShareGroup() throws Exception {
+        create("prepared");
+        send("prepared", "job", 0, 0, 1, 2);
+
+        admin.alterShareGroupOffsets(
+                        "prepared",
+                        Map.of(
+                                new TopicPartition("prepared", 0),
+                                1L,
+                                new TopicPartition("prepared", 1),
+                                1L,
+                                new TopicPartition("prepared", 2),
+                                0L))
+                .all()
+                .get();
+
+        assertThat(describe("prepared")).isPresent();
+        assertThat(offsets("prepared")).containsExactly("0: 1 lag 1", "1: 1 lag 0", "2: 0 lag 1");
+        try (var consumer = subscribe("prepared", List.of("prepared"))) {
+            assertThat(poll(consumer, 2)).containsExactlyInAnyOrder("0 job", "2 job");
+        }
+    }
+
+    @Test
+    @Order(1)
+    void settingWithoutEffectIsRejectedWithItsCause() throws Exception {
+        Map<String, String> causes = Map.of(
+                "share.isolation.level=read_uncommitted", "only committed records",
+                "share.auto.offset.reset=by_duration:PT1H", "argosy group seek",
+                "share.record.lock.duration.ms=15000", "from 30000",
+                "share.partition.max.record.locks=100", "not for each partition",
+                "errors.deadletterqueue.topic.name=dead", "%DLQ%GROUP",
+                "consumer.session.timeout.ms=50000", "the only settings");
+
+        causes.forEach((setting, cause) -> assertRejected(
+                set("unset", setting.split("=", -1)[0], setting.split("=", -1)[1]),
+                InvalidConfigurationException.class,
+                cause));
+
+        assertThat(run("group list").out()).doesNotContain("unset");
+    }
+
+    @Test
+    @Order(1)
+    void existingConsumerGroupKeepsItsSettings() throws Exception {
+        String host = otherThanCoordinator();
+        createTopic("native --queues 1 --broker-group " + host);
+        runOk("g1", "produce native -m first");
+        runOk("g1", "consume native --group native --count 1");
+        runOk("g1", "produce native -m second");
+
+        try (var consumer = subscribe("native", List.of("native"))) {
+            assertThat(poll(consumer, 1)).containsExactly("0 second");
+        }
+
+        assertThat(configs("native"))
+                .containsEntry("share.auto.offset.reset", "earliest")
+                .doesNotContainEntry("share.delivery.count.limit", "5");
+    }
+
+    @Test
+    @Order(1)
+    void incompatibleTopicsGroupsAndNamesAreRejected() throws Exception {
+        createTopic("ordered --type fifo --broker-group " + otherThanCoordinator());
+        assertJoinFails("ordered", "ordered").hasMessageContaining("cannot read FIFO topic ordered");
+        assertThat(run("group list").out()).doesNotContain("ordered");
+
+        create("taken");
+        assertJoinFails("with space", "taken").isInstanceOf(InvalidGroupIdException.class);
+        try (var committing = new KafkaConsumer<>(
+                settings("group.id", "taken"), new StringDeserializer(), new StringDeserializer())) {
+            committing.subscribe(List.of("taken"));
+            await().pollInSameThread()
+                    .until(() -> committing.poll(POLL).isEmpty()
+                            && !committing.assignment().isEmpty());
+            assertJoinFails("taken", "taken")
+                    .isInstanceOf(GroupIdNotFoundException.class)
+                    .hasMessageContaining("commit offsets");
+        }
+        try (var sharing = subscribe("taken", List.of("taken"));
+                var committing = new KafkaConsumer<>(
+                        settings("group.id", "taken"), new StringDeserializer(), new StringDeserializer())) {
+            awaitAssignment(sharing, "taken", 3);
+            committing.subscribe(List.of("taken"));
+            assertThatThrownBy(() -> committing.poll(Duration.ofSeconds(30)))
+                    .hasMessageContaining("supported protocols");
+        }
+    }
+
+    @Test
+    @Order(2)
+    void brokerGroupThatWasDownStartsAtTheTimeOfTheSubscription() throws Exception {
+        create("outage");
+        send("outage", "old", 0, 1, 2);
+        String coordinator = coordinator();
+        String down = otherThanCoordinator();
+        kill(down, coordinator);
+        try (var consumer = subscribe("outage", List.of("outage"))) {
+            awaitAssignment(consumer, "outage", 2);
+        }
+        // Neither a member nor the coordinator's memory knows the time after this.
+        killUnobserved(coordinator);
+        start(Integer.parseInt(coordinator.substring(1)));
+        start(Integer.parseInt(down.substring(1)));
+        awaitAllLeaders();
+        send("outage", "new", 0, 1, 2);
+
+        try (var consumer = subscribe("outage", List.of("outage"))) {
+            assertThat(poll(consumer, 3)).containsExactlyInAnyOrder("0 new", "1 new", "2 new");
+            await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("outage") == 0);
+        }
+    }
+
+    private String coordinator() {
+        return BrokerInternals.brokerGroupsOf(brokers.values().iterator().next())
+                .stored()
+                .coordinator()
+                .orElseThrow()
+                .name();
+    }
+
+    private String otherThanCoordinator() {
+        return coordinator().equals("g3") ? "g2" : "g3";
+    }
+
+    private void create(String topic) throws IOException {
+        createTopic(topic + " --queues 3 --groups 3");
+        await().until(() -> producer.partitionsFor(topic).size() == 3);
+    }
+
+    private void send(String topic, String value, int... partitions) throws Exception {
+        for (int partition : partitions) {
+            producer.send(new ProducerRecord<>(topic, partition, null, value)).get();
+        }
+    }
+
+    private KafkaFuture<Void> set(String group, String name, String value) {
+        var change = new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+        return admin.incrementalAlterConfigs(
+                        Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(change)))
+                .all();
+    }
+
+    private Map<String, String> configs(String group) throws Exception {
+        var resource = new ConfigResource(ConfigResource.Type.GROUP, group);
+        return requireNonNull(
+                        admin.describeConfigs(List.of(resource)).all().get().get(resource))
+                .entries()
+                .stream()
+                .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+    }
+
+    private Optional<ShareGroupDescription> describe(String group) throws Exception {
+        try {
+            return Optional.ofNullable(
+                    admin.describeShareGroups(List.of(group)).all().get().get(group));
+        } catch (ExecutionException e) {
+            assertThat(e).hasCauseInstanceOf(GroupIdNotFoundException.class);
+            return Optional.empty();
+        }
+    }
+
+    private List<String> offsets(String group) throws Exception {
+        return admin
+                .listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
+                .partitionsToOffsetInfo(group)
+                .get()
+                .entrySet()
+                .stream()
+                .map(entry ->
+                        entry.getKey().partition() + ": " + entry.getValue().startOffset() + " lag "
+                                + entry.getValue().lag().orElseThrow())
+                .sorted()
+                .toList();
+    }
+
+    /** Returns -1 until the share group has offsets. */
+    private long lagOf(String group) throws Exception {
+        var offsets = admin.listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
+                .partitionsToOffsetInfo(group)
+                .get()
+                .values();
+        return offsets.isEmpty() || offsets.contains(null)
+                ? -1
+                : offsets.stream()
+                        .mapToLong(offset -> offset.lag().orElseThrow())
+                        .sum();
+    }
+
+    private static void assertRejected(KafkaFuture<?> result, Class<? extends Exception> error, String text) {
+        assertThatThrownBy(result::get).cause().isInstanceOf(error).hasMessageContaining(text);
+    }
+
+    private AbstractThrowableAssert<?, ? extends Throwable> assertJoinFails(String group, String topic) {
+        try (var consumer = subscribe(group, List.of(topic))) {
+            return assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30)));
+        }
+    }
+
+    private KafkaShareConsumer<String, String> subscribe(String group, List<String> topics, String... pairs) {
+        Map<String, Object> all = settings(pairs);
+        all.put("group.id", group);
+        all.put("fetch.max.wait.ms", "100");
+        var consumer = new KafkaShareConsumer<>(all, new StringDeserializer(), new StringDeserializer());
+        consumer.subscribe(topics);
+        return consumer;
+    }
+
+    private void awaitAssignment(KafkaShareConsumer<String, String> consumer, String group, int partitions) {
+        await().pollInSameThread().until(() -> {
+            assertThat(consumer.poll(POLL)).isEmpty();
+            return describe(group).stream()
+                    .flatMap(found -> found.members().stream())
+                    .anyMatch(member -> member.assignment().topicPartitions().size() == partitions);
+        });
+    }
+
+    private static List<ConsumerRecord<String, String>> pollRecords(
+            KafkaShareConsumer<String, String> consumer, int count) {
+        List<ConsumerRecord<String, String>> records = new ArrayList<>();
+        await().pollInSameThread().until(() -> {
+            consumer.poll(POLL).forEach(records::add);
+            return records.size() >= count;
+        });
+        return records;
+    }
+
+    private static List<String> poll(KafkaShareConsumer<String, String> consumer, int count) {
+        return pollRecords(consumer, count).stream()
+                .map(record -> record.partition() + " " + record.value())
+                .toList();
+    }
+
+    private Map<String, Object> settings(String... pairs) {
+        Map<String, Object> all = new HashMap<>();
+        all.put(
+                "bootstrap.servers",
+                brokers.values().stream()
+                        .map(broker -> broker.clientAddress().toString())
+                        .collect(Collectors.joining(",")));
+        for (int i = 0; i < pairs.length; i += 2) {
+            all.put(pairs[i], pairs[i + 1]);
+        }
+        return all;
+    }
+}
