@@ -320,7 +320,7 @@ final class SimulatedCluster {
         return new BrokerGroupNetwork() {
             @Override
             public CompletableFuture<Void> recallCopies(String address, String topic, Recall recall) {
-                throw new UnsupportedOperationException("this test recalls no message");
+                return call(caller, address, leader -> leader.recallCopies(topic, recall));
             }
 
             @Override

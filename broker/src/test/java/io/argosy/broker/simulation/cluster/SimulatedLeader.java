@@ -24,11 +24,13 @@ import io.argosy.broker.leader.metadata.TopicPinner;
 import io.argosy.broker.leader.publish.RecordBatchProposer;
 import io.argosy.broker.leader.publish.TransactionalBatchGuard;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.timer.RecallProposer;
 import io.argosy.broker.leader.transaction.TransactionService;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.Recall;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.transaction.ProducerTransactionTable;
@@ -71,6 +73,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
     final GroupCoordinator coordinator;
     final TransactionService transactions;
     final RecordBatchProposer publisher;
+    final RecallProposer recalls;
     private final InMemoryStateStore store;
     ResourceAuthorizer authorizer = (caller, action, resource, resourceName) -> true;
     List<BrokerGroup> routes = List.of();
@@ -159,6 +162,14 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 replica.features,
                 loop,
                 world.random::nextLong);
+        recalls = new RecallProposer(
+                name,
+                proposer,
+                replica.state,
+                replica.pendingReader,
+                () -> Optional.of(cluster),
+                Runnable::run,
+                replica.clock);
         loop.execute(this::poll);
     }
 
@@ -238,6 +249,11 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
 
     void propose(Command command) {
         replica.proposer.propose(command, outcome -> {});
+    }
+
+    /** Serves another broker group, which has received the recall. */
+    CompletableFuture<Void> recallCopies(String topic, Recall recall) {
+        return confirm().thenRun(() -> recalls.commandsForCopies(topic, recall).forEach(replica::commit));
     }
 
     void create(String topic) {
