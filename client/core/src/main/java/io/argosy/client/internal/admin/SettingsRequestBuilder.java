@@ -43,6 +43,14 @@ public final class SettingsRequestBuilder {
         TopicInfo newest = newestSettingsOf(all);
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
         if (here.getChangedMillis() < newest.getChangedMillis()) {
+            if (change.getAtOnce() && hasGracePeriod(newest)) {
+                // The missed changes must still wait. An older timestamp makes the broker group copy them.
+                return change.toBuilder().setChangedMillis(here.getChangedMillis() + 1);
+            }
+            // A higher reserve can need a permission, and wins the synchronization anyway.
+            if (newest.getReserveBytes() < here.getReserveBytes()) {
+                request.setReserveBytes(newest.getReserveBytes());
+            }
             request.setRetentionMillis(newest.getRetentionMillis())
                     .setRetentionBytes(newest.getRetentionBytes())
                     .setWhenFull(newest.getWhenFull())
@@ -61,6 +69,13 @@ public final class SettingsRequestBuilder {
             }
         }
         return request.mergeFrom(change).setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1));
+    }
+
+    private static boolean hasGracePeriod(TopicInfo topic) {
+        return topic.getOldRetentionUntilMillis() != 0
+                || topic.getOldRetentionBytesUntilMillis() != 0
+                || topic.getCompactsFromMillis() != 0
+                || topic.getDeletesFromMillis() != 0;
     }
 
     /**

@@ -43,6 +43,41 @@ final class SettingsRequestBuilderTest {
     }
 
     @Test
+    void outdatedBrokerGroupLosesAReserveThatWasRemoved() {
+        var old = TopicInfo.newBuilder()
+                .setReserveBytes(1 << 20)
+                .setChangedMillis(100)
+                .build();
+        var newest = TopicInfo.newBuilder().setChangedMillis(200).build();
+        var change = AlterTopicRequest.newBuilder().setTtlMillis(1000).build();
+
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, old, List.of(old, newest), 300))
+                .returns(true, AlterTopicRequest.Builder::hasReserveBytes)
+                .returns(0L, AlterTopicRequest.Builder::getReserveBytes);
+    }
+
+    @Test
+    void immediateChangeLeavesAMissedReductionToTheSynchronization() {
+        var old = TopicInfo.newBuilder()
+                .setRetentionMillis(9)
+                .setChangedMillis(100)
+                .build();
+        var newest = TopicInfo.newBuilder()
+                .setRetentionMillis(2)
+                .setOldRetentionUntilMillis(5000)
+                .setChangedMillis(200)
+                .build();
+        var change = AlterTopicRequest.newBuilder()
+                .setRetentionBytes(1000)
+                .setAtOnce(true)
+                .build();
+
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, old, List.of(old, newest), 300)
+                        .build())
+                .isEqualTo(change.toBuilder().setChangedMillis(101).build());
+    }
+
+    @Test
     void consumerGroupIsCreatedWithTheNewestSettingsPlusRequestedChanges() {
         ConfigureGroupRequest newest = ConfigureGroupRequest.newBuilder()
                 .setAttempts(5)
