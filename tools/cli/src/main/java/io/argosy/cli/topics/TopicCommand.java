@@ -74,7 +74,7 @@ public final class TopicCommand extends ParentCommand {
 
         @Option(
                 names = "--if-not-exists",
-                description = "Succeed without changing anything if the topic already exists")
+                description = "Succeed if the topic already exists. Only --pin then changes it")
         private boolean ifNotExists;
 
         @Option(
