@@ -106,6 +106,51 @@ final class ClusterTopicRulesTest extends GrowingCluster {
 
     @Test
     @Order(1)
+    void updateThatAddsAHostKeepsTheOtherSettings() throws IOException {
+        createTopic("ledger --broker-group g1 --queues 2 --retention forever --when-full refuse --ttl 1h");
+
+        for (String group : List.of("g1", "g2")) {
+            ok(call(group, UPDATE_TOPIC, "ledger", "readQueueNums", "2", "writeQueueNums", "2", "perm", "4"));
+        }
+
+        for (String group : List.of("g1", "g2")) {
+            var topic = runForJson("topic describe ledger --broker-group " + group);
+            assertThat(topic.path("permission").asText()).isEqualTo("read");
+            assertThat(topic.path("retentionMillis").asLong()).isEqualTo(-1);
+            assertThat(topic.path("whenFull").asText()).isEqualTo("refuse");
+            assertThat(topic.path("ttlMillis").asLong()).isEqualTo(3_600_000);
+        }
+    }
+
+    @Test
+    @Order(1)
+    void compactedTopicCannotBeRestoredAsADeadLetterQueue() throws IOException {
+        createTopic("quotes --cleanup-policy compact");
+        runForJson("topic delete quotes --yes");
+
+        assertFails(CliExitCodes.REJECTED, "topic undelete quotes --as %DLQ%billing", "cannot be compacted");
+
+        runForJson("topic undelete quotes --as offers");
+    }
+
+    @Test
+    @Order(1)
+    void restoredCopyDoesNotChangeAnotherTopicOfItsName() throws IOException {
+        createTopic("scratch --broker-group g2");
+        runForJson("topic alter scratch --retention 1m");
+        runForJson("topic delete scratch --yes");
+        createTopic("scratch --broker-group g1 --retention 30d");
+        createTopic("archive --broker-group g1");
+
+        assertFails(CliExitCodes.REJECTED, "topic undelete scratch --broker-group g2", "the name is taken");
+        assertFails(
+                CliExitCodes.REJECTED, "topic undelete scratch --as archive --broker-group g2", "the name is taken");
+
+        runForJson("topic undelete scratch --as draft --broker-group g2");
+    }
+
+    @Test
+    @Order(1)
     void concurrentRequestsCreateAtMostOneCopy() throws Exception {
         for (int i = 0; i < 10; i++) {
             String topic = "race" + i;

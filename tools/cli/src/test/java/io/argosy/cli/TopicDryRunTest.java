@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.change.CreateTopic;
+import io.argosy.proto.v1.ChangeImportRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -72,6 +75,46 @@ final class TopicDryRunTest extends GrowingCluster {
         runOk("g1", "topic spread uneven --queues 3 --yes");
 
         assertRejected("topic alter uneven --type priority --broker-group g1", "cannot be reduced");
+    }
+
+    @Test
+    void typeChangeThatIsPassedOnIsCheckedByTheOtherHost() throws IOException {
+        runOk("g1", "namespace create m --reserve 400KiB");
+        createTopic("m%full --broker-group g2 --reserve 300KiB");
+        createTopic("m%levels --groups 2 --queues 4");
+        String probe = apply("{m%probe: {broker-group: [g2], reserve: 500KiB}}");
+        TestClusters.awaitCommand()
+                .untilAsserted(() -> assertFails(CliExitCodes.REJECTED, probe + " --dry-run", "of namespace m"));
+        String change = "topic alter m%levels --type priority --broker-group g1 --reserve ";
+
+        assertRejected(change + "300KiB", "of namespace m");
+
+        runOk("g1", change + "50KiB --dry-run");
+        runOk("g1", change + "50KiB --yes");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            copied1 | spread copied1
+            copied2 | alter copied2 --queues 4
+            copied3 | alter copied3 --type priority
+            copied4 | alter copied4 --cleanup-policy compact
+            """)
+    void topicKeepsItsShapeDuringAnImport(String topic, String change) throws IOException {
+        createTopic(topic + " --queues 2 --broker-group g1");
+        try (var admin = Run.connectionOptions("-e " + nameServerAddress(), "--secret-file=" + secretFile)
+                .openAdminClient()) {
+            var host = admin.groups(List.of("g1")).get(0);
+            var begin = ChangeImportRequest.newBuilder()
+                    .setName(topic)
+                    .setTopicId(
+                            CreateTopic.find(admin, host, topic).orElseThrow().getTopicId())
+                    .setBeginWithQueues(2);
+            admin.request(host, stub -> stub.changeImport(begin.build()));
+        }
+
+        assertRejected("topic " + change, "is being copied from RocketMQ");
+        runOk("g1", "topic alter " + topic + " --retention 30d");
     }
 
     /** The second host could not be compacted alone, but its change follows the owner's pin. */

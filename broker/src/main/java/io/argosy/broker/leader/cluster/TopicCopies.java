@@ -63,7 +63,8 @@ public record TopicCopies(
                 report.claims(),
                 report.reasonNotToSpread(),
                 report.otherHostQueues(),
-                report.isUsed()));
+                report.isUsed(),
+                report.topic()));
         return new TopicCopies(ownGroup, changed, unreachable, routes, immovableHost, absent);
     }
 }

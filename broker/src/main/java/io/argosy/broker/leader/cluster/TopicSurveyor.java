@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.cluster;
 
 import io.argosy.broker.leader.cluster.Members.Member;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,17 +30,19 @@ public final class TopicSurveyor {
      * @param reasonNotToSpread names the unread records that a second host would hide from Kafka consumers
      * @param otherHostQueues the queue count of each other broker group in the queue list of an ordered copy
      * @param isUsed whether an ordered copy has ever stored a message, or has a pending one
+     * @param topic the copy's settings, and whether it is being imported
      */
     public record TopicReport(
             Optional<TopicCopy> copy,
             List<TopicCopy> claims,
             Optional<String> reasonNotToSpread,
             Map<String, Integer> otherHostQueues,
-            boolean isUsed) {
+            boolean isUsed,
+            Optional<TopicView> topic) {
 
-        /** Creates a report without facts about the topic's messages. */
+        /** Creates a report without facts about the topic's messages and settings. */
         public TopicReport(Optional<TopicCopy> copy, List<TopicCopy> claims) {
-            this(copy, claims, Optional.empty(), Map.of(), false);
+            this(copy, claims, Optional.empty(), Map.of(), false, Optional.empty());
         }
     }
 

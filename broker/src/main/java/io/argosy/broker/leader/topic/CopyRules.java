@@ -108,6 +108,29 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
                 .toList());
     }
 
+    /** A copy with older settings than a deleted one belongs to another topic, and would adopt the restored settings. */
+    void requireNoOlderSettings(long changedMillis) {
+        others.reports().forEach((host, report) -> {
+            long theirMillis = report.topic().map(TopicView::changedMillis).orElse(Long.MAX_VALUE);
+            if (theirMillis < changedMillis && ResourceNames.creatableBySend(name)) {
+                throw conflictWith(
+                        host,
+                        "the name is taken by another topic " + name
+                                + ", which would get the restored settings. Use --as NAME, or"
+                                + " --replace without --broker-group");
+            }
+        });
+    }
+
+    /** A further copy would be open to clients. */
+    void requireNoImport() {
+        others.reports().forEach((host, report) -> {
+            if (report.topic().filter(TopicView::isImporting).isPresent()) {
+                throw conflictWith(host, TopicRules.importingText(name, "another broker group"));
+            }
+        });
+    }
+
     void requireAllHostsReachable() {
         requireReachable(others.unreachable());
     }

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.topic;
 
 import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.topic.TopicSetting;
 import java.util.List;
@@ -103,6 +104,14 @@ public sealed interface TopicChange {
             return keepsList && (changesHostRules(topic) || copy(topic).queueCount() > topic.queueCount());
         }
 
+        /** An import needs the queues of RocketMQ, and its messages may lack a key or a priority. */
+        boolean breaksImport(TopicView topic) {
+            return addsPartitions()
+                    || copy(topic).queueCount() > topic.queueCount()
+                    || copy(topic).type() == TopicType.PRIORITY
+                    || startsCompaction(topic);
+        }
+
         /** Returns whether a host that misses the change would move keys when it returns. */
         boolean movesKeys(TopicView topic) {
             return topic.isOrdered()
@@ -124,8 +133,9 @@ public sealed interface TopicChange {
      * Restores a deleted copy under this name.
      *
      * @param isFirstStep whether the caller cannot have restored any of the other copies yet
+     * @param changedMillis the time of the copy's settings; 0 if the caller wants them to replace those of other hosts
      */
-    record Restore(String name, TopicCopy copy, boolean isFirstStep) implements TopicChange {
+    record Restore(String name, TopicCopy copy, boolean isFirstStep, long changedMillis) implements TopicChange {
         @Override
         public Optional<TopicCopy> claim(Optional<TopicView> local) {
             return Optional.of(copy);

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.topic;
 
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicView;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,8 +26,10 @@ public sealed interface TopicPlan {
      * The steps run in order. This broker group then creates, alters, restores or deletes its own copy.
      *
      * @param settings the settings that a creation or an alteration stores
+     * @param newestCopy the other copy with the newest settings, as far as a survey has found one
      */
-    record Accepted(List<Step> steps, TopicSettings settings, Optional<String> warning) implements TopicPlan {}
+    record Accepted(List<Step> steps, TopicSettings settings, Optional<String> warning, Optional<TopicView> newestCopy)
+            implements TopicPlan {}
 
     /** A change of the partition map or of other broker groups. */
     sealed interface Step {

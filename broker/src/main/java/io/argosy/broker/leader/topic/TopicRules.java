@@ -25,6 +25,7 @@ import io.argosy.wire.route.OutageRemedy;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.text.SizeLimits;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +73,9 @@ public final class TopicRules {
                 copyRules().requireSameQueueList(restore.copy(), /* extendsUnusedList= */ true);
             }
             copyRules().admit(restore.copy());
+            if (restore.isFirstStep()) {
+                copyRules().requireNoOlderSettings(restore.changedMillis());
+            }
         } else {
             steps.addAll(copyRules().deleteCopies((TopicChange.Delete) change));
         }
@@ -80,6 +84,11 @@ public final class TopicRules {
 
     public static String noSuchTopicText(String name) {
         return "there is no topic " + name + "; run 'argosy topic list' to list the topics";
+    }
+
+    static String importingText(String name, String change) {
+        return "topic " + name + " is being copied from RocketMQ, so it cannot get " + change
+                + " before 'argosy migrate rocketmq cut-over'";
     }
 
     /** Also applies to the reserve of a namespace. */
@@ -97,6 +106,10 @@ public final class TopicRules {
         } else if (change.claim(local).isPresent()) {
             if (local.isEmpty()) {
                 copyRules().requireSameQueueList(copy, change.source() != Source.SPREAD);
+            }
+            // A migration creates its own copies as an operator.
+            if (local.isEmpty() && change.source() != Source.OPERATOR) {
+                copyRules().requireNoImport();
             }
             TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
             new CopyRules(name, local, rivals).admit(copy);
@@ -149,6 +162,9 @@ public final class TopicRules {
         // At a lower feature level, a valid change can contain only defaults, which must not be written.
         TopicSettings settings = wanted.supportedAt(limits.features().current());
         TopicView topic = local.orElseThrow(() -> new Rejection(NOT_FOUND, noSuchTopicText(name)));
+        if (topic.isImporting() && change.breaksImport(topic)) {
+            throw new Rejection(PRECONDITION, importingText(name, "more queues, priority levels or compaction"));
+        }
 
         boolean hasMapAfterwards = planPlacement(change, topic);
         if (change.movesKeys(topic)) {
@@ -305,6 +321,9 @@ public final class TopicRules {
     }
 
     private Accepted accept(TopicSettings settings, Optional<String> warning) {
-        return new Accepted(List.copyOf(steps), settings, warning);
+        Optional<TopicView> newestCopy = others.reports().values().stream()
+                .flatMap(report -> report.topic().stream())
+                .max(Comparator.comparingLong(TopicView::changedMillis));
+        return new Accepted(List.copyOf(steps), settings, warning, newestCopy);
     }
 }

@@ -19,6 +19,7 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
@@ -59,9 +60,22 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
             if (!groups.isEmpty()) {
                 new PartitionMapHandler(broker, clock).create(command, groups, call);
             } else if (!call.rejectIfPreconditionFails(reserveQueuesOfNewTopic(name, plan, call))) {
-                call.propose(command, TopicCommandOutcome.class, outcome -> responseTo(outcome, plan));
+                call.propose(command, TopicCommandOutcome.class, outcome -> {
+                    plan.newestCopy().ifPresent(this::copySettings);
+                    return responseTo(outcome, plan);
+                });
             }
         });
+    }
+
+    /**
+     * Synchronizes a new copy ahead of the caller's next request. A change of the copy would otherwise make its defaults the newest
+     * settings, which all hosts adopt. If the command fails, the periodic synchronization repeats it.
+     */
+    private void copySettings(TopicView source) {
+        new SettingsSynchronizer(broker.state().topics(), broker.state().consumerGroups())
+                .toLocalCommand(source, broker.state().features().current(), clock.millis())
+                .ifPresent(command -> broker.leader().proposer().propose(command, outcome -> {}));
     }
 
     /** Settings that the caller has not chosen get no change time, so that they override nothing in other broker groups. */
@@ -287,7 +301,8 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
         var change = new TopicChange.Restore(
                 UndeleteHandler.nameAfterUndelete(request),
                 TopicCopy.of(topic),
-                request.getDryRun() || request.getOnlyCopy());
+                request.getDryRun() || request.getOnlyCopy(),
+                request.getReplace() ? 0 : topic.changedMillis());
         run(call).decide(change, plan -> restore.run());
     }
 

@@ -135,12 +135,22 @@ record TopicChangeRun(
         if (!(step instanceof TopicPlan.ChangeCopy copy)) {
             return new PartitionMapHandler(broker, clock).run(step, request.getName(), mode, call);
         }
-        if (mode != Mode.REAL) {
+        // Every host checks its own part of a sequence.
+        if (mode == Mode.SEQUENCE || (mode == Mode.PREVIEW && request.getPassedOn())) {
             return completedFuture(AdminResponses.OK);
         }
         var change = request.toBuilder().clearTargetBrokerGroup().setQueueCount(copy.queueCount());
         copy.newType().ifPresent(type -> change.setType(TopicType.valueOf("TOPIC_TYPE_" + type)));
-        return relay(copy.host(), AdminGrpc.getAlterTopicMethod(), change.build());
+        return relay(
+                copy.host(), AdminGrpc.getAlterTopicMethod(), mode == Mode.REAL ? change.build() : previewOf(change));
+    }
+
+    private static AlterTopicRequest previewOf(AlterTopicRequest.Builder change) {
+        var check = AlterTopicRequest.newBuilder().setName(change.getName()).setCheckReserveOnly(true);
+        if (change.hasReserveBytes()) {
+            check.setReserveBytes(change.getReserveBytes());
+        }
+        return check.setPreview(change.setPassedOn(true)).build();
     }
 
     /** Deletes the other copies, as far as the request asks for it. */

@@ -6,6 +6,7 @@ import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.TopicCopy;
 import io.argosy.broker.leader.cluster.TopicSurveyor.TopicReport;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
@@ -75,12 +76,21 @@ final class TopicReportRpc {
     private static TopicReport decode(DescribeTopicResponse response, boolean isUsed) {
         requireOk(response);
         String unread = response.getReasonNotToSpread();
+        Optional<TopicInfo> topic = response.hasTopic() ? Optional.of(response.getTopic()) : Optional.empty();
         return new TopicReport(
-                response.hasTopic() ? Optional.of(decode(response.getTopic())) : Optional.empty(),
+                topic.map(TopicReportRpc::decode),
                 response.getPlansList().stream().map(TopicReportRpc::decode).toList(),
                 unread.isEmpty() ? Optional.empty() : Optional.of(unread),
                 response.getTopic().getOtherHostQueuesMap(),
-                isUsed);
+                isUsed,
+                topic.map(TopicReportRpc::viewOf));
+    }
+
+    private static TopicView viewOf(TopicInfo topic) {
+        TopicSettings settings = TopicProtoConverter.toSettings(topic)
+                .withChangeTime(topic.getChangedMillis())
+                .withImportEndIndex(topic.getImporting() ? TopicView.IMPORTING : 0);
+        return TopicView.of(topic.getName(), topic.getTopicId(), settings);
     }
 
     private static TopicCopy decode(TopicInfo topic) {

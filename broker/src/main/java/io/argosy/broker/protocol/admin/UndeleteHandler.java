@@ -3,9 +3,11 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.topic.TopicSettingsCheck;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -121,6 +123,11 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
             boolean isRestored = status.equals(AdminResponses.OK);
             var response = isRestored ? responseWithTransactionCount(request.getId()) : UndeleteResponse.newBuilder();
             call.respond(response.setStatus(status).build());
+            return;
+        }
+        // The name decides which settings a topic can have.
+        if (!name.equals(request.getName())
+                && call.rejectIfInvalid(new TopicSettingsCheck(name, deleted, TopicSettings.NONE).invalidReason())) {
             return;
         }
         if (call.rejectIfPreconditionFails(new TopicReserveAdmission(dependencies)

@@ -122,6 +122,15 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 : Optional.empty();
     }
 
+    /** Returns the command that copies the settings of another broker group's topic; empty if they would change nothing. */
+    public Optional<Command> toLocalCommand(TopicView theirs, int sharedLevel, long nowMillis) {
+        if (theirs.changedMillis() == 0 || sharedLevel < Feature.SETTINGS_SYNC.level()) {
+            return Optional.empty();
+        }
+        var copy = new ConfigureTopic(0, theirs.name(), sharedSettings(theirs, sharedLevel), true);
+        return toLocalCommand(copy.encode(), sharedLevel, nowMillis);
+    }
+
     /** Returns whether all replicas support these settings, whose source broker group may run a newer version. */
     public boolean isSupported(Command copy) {
         return !(copy instanceof ConfigureConsumerGroup group)

@@ -62,7 +62,7 @@ public record TopicView(
     public static final long IMPORTING = Long.MAX_VALUE;
 
     /** Returns the topic that has these settings, and the defaults of all others. They must include the retention. */
-    static TopicView of(String name, int topicId, TopicSettings settings) {
+    public static TopicView of(String name, int topicId, TopicSettings settings) {
         return new TopicView(
                 name,
                 topicId,

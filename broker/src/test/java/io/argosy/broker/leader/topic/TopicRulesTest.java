@@ -56,7 +56,9 @@ class TopicRulesTest {
         assertRejected(plan(creation(TopicType.FIFO, Source.BROADCAST), others), Cause.TEMPORARY, "g2");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "g2");
         assertRejected(
-                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true), others), Cause.TEMPORARY, "g2");
+                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, 0), others),
+                Cause.TEMPORARY,
+                "g2");
     }
 
     @ParameterizedTest
@@ -67,7 +69,7 @@ class TopicRulesTest {
         for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
         }
-        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true), others));
+        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, 0), others));
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
         plans.add(plan(new Alter(TOPIC, settings(type, 4), false, 0, List.of()), others));
 
@@ -139,7 +141,7 @@ class TopicRulesTest {
 
     @Test
     void laterStepOfAnUndeletionJoinsTheCopiesOfTheEarlierOnes() {
-        accepted(new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false), orderedOnSecond(Map.of(), true));
+        accepted(new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, 0), orderedOnSecond(Map.of(), true));
     }
 
     private static TopicSettings ordered(int queueCount) {
@@ -152,12 +154,17 @@ class TopicRulesTest {
                 new Create(TOPIC, ordered(queueCount), Source.OPERATOR, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.BROADCAST, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.SPREAD, List.of()),
-                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true));
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, 0));
     }
 
     private static TopicCopies orderedOnSecond(Map<String, Integer> otherHostQueues, boolean isUsed) {
         var report = new TopicReport(
-                Optional.of(TopicCopy.of(ordered(2))), List.of(), Optional.empty(), otherHostQueues, isUsed);
+                Optional.of(TopicCopy.of(ordered(2))),
+                List.of(),
+                Optional.empty(),
+                otherHostQueues,
+                isUsed,
+                Optional.empty());
         return new TopicCopies(
                 "g1", new TreeMap<>(Map.of("g2", report)), List.of(), List.of(), Optional.empty(), List.of());
     }
