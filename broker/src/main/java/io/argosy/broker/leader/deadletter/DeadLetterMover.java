@@ -413,12 +413,24 @@ public final class DeadLetterMover {
 
     /** Removes the dead-letter properties, and increments the redrive count. A non-numeric count is treated as 0. */
     private ConditionalEnqueue redriveCommand(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
-        // Consumers read only queue 0 of a retry topic.
-        int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : numericProperty(deadLetter, ORIGIN_QUEUE);
+        int queueId = redriveQueueOf(origin, deadLetter);
         deadLetter.putProperty(REDRIVE_COUNT, Integer.toString(numericProperty(deadLetter, REDRIVE_COUNT) + 1));
         DeadLetterProperties.PROPERTIES_REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
         deadLetter.markRedriven(origin.name());
         return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
+    }
+
+    private static int redriveQueueOf(TopicView origin, EditableMessage deadLetter) {
+        // Consumers read only queue 0 of a retry topic.
+        if (ResourceNames.isRetryTopic(origin.name())) {
+            return 0;
+        }
+        // A dead letter that was imported from RocketMQ has no queue.
+        if (deadLetter.property(ORIGIN_QUEUE, "").isEmpty()
+                && !deadLetter.messageGroup().isEmpty()) {
+            return origin.queueOfMessageGroup(BytesHash.ofTag(deadLetter.messageGroup()));
+        }
+        return numericProperty(deadLetter, ORIGIN_QUEUE);
     }
 
     private static int numericProperty(EditableMessage deadLetter, String property) {

@@ -16,6 +16,8 @@ import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportedMessage;
 import io.argosy.proto.v1.ReadImportedRequest;
 import io.argosy.proto.v1.ReadImportedResponse;
+import io.argosy.server.remoting.ImportedContent;
+import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
@@ -110,7 +112,17 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
         if (!ResourceNames.isDlqTopic(topic.name())) {
             return importer().validate(topic, codec.toStored(source, OptionalLong.of(dueMillis)), dueMillis);
         }
-        Copy copy = importer().validate(topic, codec.toStored(source, OptionalLong.empty()), dueMillis);
+        // A message of a FIFO topic is converted as for that topic, so that a redrive finds its message group.
+        boolean hasMessageGroup = !source.properties()
+                .getOrDefault(RemotingProperties.ORDER_KEY, "")
+                .isEmpty();
+        TopicView sentTo = dependencies
+                .topics()
+                .topic(message.getOriginTopic())
+                .filter(origin -> origin.isFifo() && hasMessageGroup)
+                .orElse(topic);
+        ByteBuffer stored = codecOf(sentTo, request.getQueueId()).toStored(source, OptionalLong.empty());
+        Copy copy = importer().validate(sentTo, stored, dueMillis);
         return new Copy(asDeadLetter(copy, topic, message, source), copy.tagHash(), /* millis= */ 0);
     }
 
@@ -128,7 +140,9 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
                 origin,
                 copy.bytes(),
                 Math.max(1, source.reconsumeTimes()),
-                "its consumer group had not processed it when it was migrated from RocketMQ",
+                message.getUnacknowledged()
+                        ? ImportedContent.UNACKNOWLEDGED_REASON
+                        : ImportedContent.DEAD_LETTER_REASON,
                 /* senderId= */ 0);
         try {
             // RocketMQ does not record the queue and offset of a dead letter's original.

@@ -1,6 +1,7 @@
 package io.argosy.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
@@ -14,6 +15,7 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
+import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -43,6 +46,9 @@ final class PendingImport {
     private final Map<String, List<QueueCopy>> queuesByTopic;
     private final List<QueueCopy> queues;
 
+    /** A queue that rejects a message gets no later one, but must not hold back the other queues. */
+    private final Map<Destination, CommandFailure> rejections = new ConcurrentHashMap<>();
+
     PendingImport(Migration migration, CutOverRecord record, List<TopicCopy> copies) {
         this.migration = migration;
         this.record = record;
@@ -53,9 +59,13 @@ final class PendingImport {
 
     /** Imports what is missing, and returns the number of all pending messages. */
     long run() {
-        return Workers.map(record.snapshots().keySet(), broker -> new BrokerImport(broker).run()).stream()
+        long count = Workers.map(record.snapshots().keySet(), broker -> new BrokerImport(broker).run()).stream()
                 .mapToLong(Long::longValue)
                 .sum();
+        if (!rejections.isEmpty()) {
+            throw rejections.values().iterator().next();
+        }
+        return count;
     }
 
     /** Returns a sentence for each way in which the brokers have messages that Argosy lacks. It changes nothing. */
@@ -100,7 +110,7 @@ final class PendingImport {
                 Map<Destination, List<PendingItem>> window =
                         missing.subList(first, Math.min(missing.size(), first + WINDOW_COUNT)).stream()
                                 .collect(Collectors.groupingBy(this::destinationOf));
-                Workers.forEach(window.entrySet(), items -> store(cursorOf(items.getKey()), items.getValue()));
+                Workers.forEach(window.entrySet(), items -> storeUnlessRejected(items.getKey(), items.getValue()));
             }
             // An unreadable record may be a pending message, and must not hold back the others.
             gaps.forEach(gap -> migration
@@ -110,7 +120,20 @@ final class PendingImport {
                             gap.getValue().offset(),
                             gap.getValue().detail(),
                             gap.getValue().raw()));
+            noteUnacknowledged();
             return scan.items().size();
+        }
+
+        private void noteUnacknowledged() {
+            Map<String, Long> countByGroup = scan.items().stream()
+                    .filter(PendingItem::isUnacknowledged)
+                    .collect(Collectors.groupingBy(PendingItem::group, TreeMap::new, Collectors.counting()));
+            countByGroup.forEach((group, count) -> migration
+                    .notes()
+                    .accept("the dead-letter queue of consumer group " + group + " has "
+                            + TextFormatting.formatCount(count, "unacknowledged message") + " from broker " + broker
+                            + "; to deliver such messages, run: argosy dlq redrive --only-this-group --where \"DLQ_REASON = '"
+                            + ImportedContent.UNACKNOWLEDGED_REASON + "'\" " + ShellQuoting.quoteLastArgument(group)));
         }
 
         List<String> problems() {
@@ -141,26 +164,42 @@ final class PendingImport {
 
         private List<PendingItem> missingItems() {
             return scan.items().stream()
-                    // The delayed messages of a topic end with its deletion.
-                    .filter(item -> !item.group().isEmpty() || queuesByTopic.containsKey(item.topic()))
+                    // The broker group of a deleted topic is unknown. Only retries do not depend on it.
+                    .filter(item -> item.kind() == PendingItem.Kind.RETRY || !isDeleted(item.topic()))
                     .filter(item -> item.sortKey()
                                     .compareTo(cursorOf(destinationOf(item)).lastKey())
                             > 0)
                     .toList();
         }
 
+        private boolean isDeleted(String topic) {
+            return !queuesByTopic.containsKey(topic) && record.topics().contains(topic);
+        }
+
+        /** Returns the copies of this broker's queues, or else all of the topic. Empty for a topic outside the cut-over. */
+        private List<QueueCopy> queuesOf(String topic) {
+            return ownQueues.getOrDefault(topic, queuesByTopic.getOrDefault(topic, List.of()));
+        }
+
         /** Argosy's gRPC consumers have no retry topic, so what POP consumers had left becomes dead letters of their group. */
         private Destination destinationOf(PendingItem item) {
             return switch (item.kind()) {
                 case DELAYED, TIMER -> {
-                    List<QueueCopy> candidates = ownQueues.getOrDefault(
-                            item.topic(), Objects.requireNonNull(queuesByTopic.get(item.topic())));
+                    List<QueueCopy> candidates = queuesOf(item.topic());
                     QueueCopy queue = candidates.get(Math.floorMod(item.queueId(), candidates.size()));
                     yield new Destination(queue.part().brokerGroup(), item.topic(), queue.queueId());
                 }
                 case RETRY -> new Destination(brokerGroup, SystemTopics.retryTopic(item.group()), 0);
-                case POP_UNACKNOWLEDGED, POP_RETRY, DEAD_LETTER ->
-                    new Destination(brokerGroup, SystemTopics.deadLetterTopic(item.group()), 0);
+                case POP_UNACKNOWLEDGED, POP_RETRY, DEAD_LETTER -> {
+                    // A redrive finds only the topics of the dead letter's own broker group.
+                    List<QueueCopy> origins = queuesOf(item.topic());
+                    yield new Destination(
+                            origins.isEmpty()
+                                    ? brokerGroup
+                                    : origins.get(0).part().brokerGroup(),
+                            SystemTopics.deadLetterTopic(item.group()),
+                            0);
+                }
             };
         }
 
@@ -169,6 +208,21 @@ final class PendingImport {
                     destination,
                     absent -> new Cursor(
                             destination, "pending/" + record.id() + "/" + broker + "/" + destination.queueId));
+        }
+
+        private void storeUnlessRejected(Destination destination, List<PendingItem> items) {
+            if (rejections.containsKey(destination)) {
+                return;
+            }
+            try {
+                store(cursorOf(destination), items);
+            } catch (CommandFailure e) {
+                if (e.exitCode() == CliExitCodes.NOT_REACHABLE
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                rejections.put(destination, e);
+            }
         }
 
         private void store(Cursor cursor, List<PendingItem> items) {
@@ -217,7 +271,8 @@ final class PendingImport {
                 request.addMessagesBuilder()
                         .setRecord(usable.get(i).raw())
                         .setDueMillis(items.get(i).dueMillis())
-                        .setOriginTopic(items.get(i).topic());
+                        .setOriginTopic(items.get(i).topic())
+                        .setUnacknowledged(items.get(i).isUnacknowledged());
             }
             TargetTopic topic = cursor.topic();
             ImportMessagesResponse response =

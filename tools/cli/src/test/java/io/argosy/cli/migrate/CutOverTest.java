@@ -27,7 +27,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -486,19 +485,7 @@ final class CutOverTest extends MigrationFixture {
 
     @Test
     void fifoTopicMustBeDrained() {
-        a().topics
-                .put(
-                        topic,
-                        new SourceTopic(
-                                topic,
-                                SourceTopic.Kind.USER,
-                                1,
-                                1,
-                                6,
-                                "SINGLE_TAG",
-                                0,
-                                false,
-                                Map.of("message.type", "FIFO")));
+        a().createFifo(topic, 1);
         a().send(topic, 0, message -> message.property(RemotingProperties.ORDER_KEY, "order-1"));
         a().commit(group, topic, 0, 0);
         follow();
@@ -522,6 +509,30 @@ final class CutOverTest extends MigrationFixture {
 
         assertThat(skips.count()).isOne();
         assertIsMigrated();
+    }
+
+    @Test
+    void timersBeyondTheLimitOnPendingMessagesHoldBackNoOtherQueue() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        long dueMillis = site.clock().millis() + Duration.ofDays(1).toMillis();
+        // The share of a topic is 4.5 MiB.
+        a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
+        a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
+        // These put the dead letter beyond the first window of the import.
+        for (int i = 0; i < 2048; i++) {
+            a().addPending(PendingItem.Kind.TIMER, dueMillis + 1, topic, 0, "", "later");
+        }
+        a().addPending(PendingItem.Kind.DEAD_LETTER, dueMillis, topic, -1, group, "dead");
+        follow();
+        try {
+            assertThatThrownBy(this::cutOver).hasMessageContainingAll("pending messages fill", "point of no return");
+
+            assertThat(target.find("g1", SystemTopics.deadLetterTopic(group))).isPresent();
+            awaitEndOffset(SystemTopics.deadLetterTopic(group), "g1", 0, 1);
+            assertThat(status().state()).isEqualTo("opening");
+        } finally {
+            site.run("topic delete --permanent --yes", topic).assertSucceeded();
+        }
     }
 
     @Test

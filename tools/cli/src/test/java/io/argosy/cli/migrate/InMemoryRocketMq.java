@@ -119,6 +119,14 @@ final class InMemoryRocketMq implements SourceCluster {
             return this;
         }
 
+        Broker createFifo(String topic, int queueCount) {
+            var kind = SourceTopic.Kind.USER;
+            Map<String, String> attributes = Map.of("message.type", "FIFO");
+            topics.put(
+                    topic, new SourceTopic(topic, kind, queueCount, queueCount, 6, "SINGLE_TAG", 0, false, attributes));
+            return this;
+        }
+
         Queue queue(String topic, int queueId) {
             return queues.computeIfAbsent(new SourceQueue(topic, queueId), absent -> new Queue());
         }
@@ -159,13 +167,17 @@ final class InMemoryRocketMq implements SourceCluster {
         }
 
         void addPending(PendingItem.Kind kind, long dueMillis, String topic, int queueId, String group, String body) {
+            addPending(kind, dueMillis, topic, queueId, group, message -> message.body(body));
+        }
+
+        void addPending(PendingItem.Kind kind, long dueMillis, String topic, int queueId, String group, Change change) {
             int position = pending.size();
             var storedIn = new SourceQueue("SCHEDULE_TOPIC_XXXX", 0);
             var message = new StoredRemotingMessageBuilder(storedIn.topic(), 0, position)
                     .id("pending-" + position)
                     .property("DELAY", "18")
-                    .property("REAL_TOPIC", topic)
-                    .body(body);
+                    .property("REAL_TOPIC", topic);
+            change.accept(message);
             if (!group.isEmpty()) {
                 message.property(RemotingProperties.RETRY_TOPIC, topic).reconsumeTimes(3);
             }

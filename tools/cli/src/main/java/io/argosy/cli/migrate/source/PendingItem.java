@@ -57,6 +57,11 @@ public record PendingItem(
         return new PendingItem(kind, dueMillis, topic, queueId, group, rank, value, storedIn, storedOffset);
     }
 
+    /** Returns whether RocketMQ would have delivered the message to a POP consumer again. */
+    public boolean isUnacknowledged() {
+        return kind == Kind.POP_UNACKNOWLEDGED || kind == Kind.POP_RETRY;
+    }
+
     private boolean isDeadLetter() {
         return kind == Kind.DEAD_LETTER;
     }

@@ -1,0 +1,98 @@
+package io.argosy.cli.migrate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.cli.migrate.source.PendingItem.Kind;
+import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.server.remoting.RemotingProperties;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The redrive of the dead letters and unacknowledged POP messages that a cut-over has imported. */
+final class ImportedDeadLettersTest extends MigrationFixture {
+
+    private void addPending(Kind kind, String origin, String body) {
+        a().addPending(kind, site.clock().millis(), origin, -1, group, body);
+    }
+
+    private void awaitDeadLetters(String brokerGroup, int count) {
+        awaitEndOffset(SystemTopics.deadLetterTopic(group), brokerGroup, 0, count);
+    }
+
+    @Test
+    void unacknowledgedMessagesAreRedrivenWithoutTheDeadLetters() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        addPending(Kind.POP_UNACKNOWLEDGED, topic, "received");
+        addPending(Kind.POP_RETRY, topic, "retried");
+        addPending(Kind.DEAD_LETTER, topic, "dead");
+        follow();
+        cutOver();
+        awaitDeadLetters("g1", 3);
+
+        String condition = "DLQ_REASON = 'unacknowledged in RocketMQ'";
+        site.run("dlq redrive --only-this-group --where", condition, group).assertSucceeded();
+
+        assertThat(bodies(SystemTopics.deadLetterTopic(group), "g1", 0)).hasSize(3);
+        assertThat(site.run("consume --until-end --group", group, topic).out())
+                .contains("received", "retried")
+                .doesNotContain("dead");
+        assertThat(notes)
+                .anyMatch(note -> note.contains("2 unacknowledged messages")
+                        && note.endsWith(
+                                "argosy dlq redrive --only-this-group --where \"" + condition + "\" " + group));
+    }
+
+    @Test
+    void deadLetterIsStoredInTheBrokerGroupOfItsTopic() {
+        String other = "z-" + topic;
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        a().create(other, 1).commit(group, other, 0, 0);
+        addPending(Kind.DEAD_LETTER, topic, "first");
+        addPending(Kind.POP_RETRY, other, "retried");
+        addPending(Kind.DEAD_LETTER, other, "dead");
+        follower(topic).catchUp();
+        mapping = mappingOf("a=g2");
+        follower(other).catchUp();
+        cutOver();
+        awaitDeadLetters("g1", 1);
+        awaitDeadLetters("g2", 2);
+
+        site.run("dlq redrive", group).assertSucceeded();
+
+        assertThat(bodies(topic, "g1", 0)).containsExactly("first");
+        assertThat(bodies(other, "g2", 0)).containsExactly("retried", "dead");
+        site.run("topic delete --permanent --yes", other).assertSucceeded();
+        assertThat(verify().problems()).isEmpty();
+    }
+
+    @Test
+    void deadLetterOfAFifoTopicReturnsToItsMessageGroup() {
+        a().createFifo(topic, 4).commit(group, topic, 0, 0);
+        List<String> keys = List.of("ann", "bob", "cid", "dan");
+        keys.forEach(key -> a().addPending(
+                        Kind.DEAD_LETTER,
+                        site.clock().millis(),
+                        topic,
+                        -1,
+                        group,
+                        message -> message.body(key + "-old").property(RemotingProperties.ORDER_KEY, key)));
+        follow();
+        cutOver();
+        awaitDeadLetters("g1", keys.size());
+
+        site.run("dlq redrive", group).assertSucceeded();
+        keys.forEach(key -> site.run("produce --message-group", key, "-m", key + "-new", topic)
+                .assertSucceeded());
+
+        List<List<String>> queues = IntStream.range(0, 4)
+                .mapToObj(queueId -> bodies(topic, "g1", queueId))
+                .toList();
+        for (String key : keys) {
+            assertThat(queues).anySatisfy(queue -> assertThat(queue).containsSubsequence(key + "-old", key + "-new"));
+        }
+        assertThat(site.run("consume --until-end -o jsonl", topic).out().lines())
+                .hasSize(2 * keys.size())
+                .allMatch(line -> line.contains("\"messageGroup\""));
+    }
+}
