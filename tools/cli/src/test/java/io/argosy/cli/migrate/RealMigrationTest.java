@@ -87,7 +87,18 @@ final class RealMigrationTest {
             victims.addAll(List.of(Victim.FOLLOWER, Victim.ARGOSY_LEADER, Victim.ROCKETMQ_LEADER, Victim.FOLLOWER));
         }
         victims.addAll(List.of(Victim.ARGOSY_LEADER, Victim.ARGOSY_LEADER));
-        migrate(directory, Layout.of(Version.V5, Mode.DLEDGER, 2, 3), Topology.ofReplicas(3, 3), victims);
+        int replicas = Runtime.getRuntime().availableProcessors() >= 4 ? 3 : 1;
+        migrate(directory, Layout.of(Version.V5, Mode.DLEDGER, 2, replicas), Topology.ofReplicas(3, 3), victims);
+    }
+
+    @Test
+    void dledgerGroupOfThreeIsMigratedThroughChangesOfItsMaster(
+            @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+        migrate(
+                directory,
+                Layout.of(Version.V5, Mode.DLEDGER, 1, 3),
+                Topology.ofReplicas(1),
+                List.of(Victim.ROCKETMQ_LEADER, Victim.FOLLOWER, Victim.ROCKETMQ_LEADER));
     }
 
     @Test

@@ -102,6 +102,22 @@ public final class RealRocketMq implements AutoCloseable {
         public void kill() {
             process.ifPresent(RealRocketMq::stop);
             process = Optional.empty();
+            if (layout.mode() == Mode.DLEDGER) {
+                skipCrashRecovery();
+            }
+        }
+
+        /**
+         * The crash recovery of 5.5.1 omits DLedger's entry headers from the length of the log. It therefore deletes the end of each
+         * consume queue, and RocketMQ gives the offsets of acknowledged messages to new ones. A killed process needs no recovery,
+         * because the page cache keeps its files.
+         */
+        private void skipCrashRecovery() {
+            try {
+                Files.deleteIfExists(store().resolve("abort"));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
 
         /** Returns at once; see {@link #awaitReplicas}. */
