@@ -36,9 +36,9 @@ final class SourceWatcher {
                     checkOffsets(watched.stream().map(TopicCopy::name).collect(Collectors.toSet()));
                 })
                 .ifPresent(failure -> problems.add(failure.getMessage()));
-        problems.stream()
-                .filter(problem -> !printedProblems.contains(problem))
-                .forEach(problem -> migration.notes().accept("warning: " + problem));
+        Set<String> newProblems = new TreeSet<>(problems);
+        newProblems.removeAll(printedProblems);
+        newProblems.forEach(problem -> migration.notes().accept("warning: " + problem));
         printedProblems = problems;
         nextNanos = System.nanoTime() + INTERVAL_NANOS;
     }
