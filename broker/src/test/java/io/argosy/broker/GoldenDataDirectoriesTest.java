@@ -462,6 +462,7 @@ final class GoldenDataDirectoriesTest {
         try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_23, 2)) {
             replica.dumpState();
             GoldenLevel23Features.assertStoredIn(replica);
+            GoldenLevel23Features.assertShareConsumerHoldsItsMessage(replica);
         }
     }
 

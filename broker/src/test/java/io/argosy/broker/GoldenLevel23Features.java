@@ -11,7 +11,9 @@ import io.argosy.broker.state.command.Recall;
 import io.argosy.broker.state.command.RecordPeerTopics;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.history.DeleteBefore;
@@ -37,7 +39,7 @@ import java.util.UUID;
 /**
  * The data that level 23 has added, for {@link GoldenWriter}: an issuer with all options, a user that Kafka's requests have
  * created, the deletion of an acknowledged message behind an unread one, an offset reset before such a gap, a deletion that
- * lists its gaps, a recall, and two imports from RocketMQ.
+ * lists its gaps, a recall, two imports from RocketMQ, and the leases of a share consumer.
  */
 final class GoldenLevel23Features {
 
@@ -84,6 +86,11 @@ final class GoldenLevel23Features {
             new CopiedOffset.Pending(new CommittedOffset(8, "pending"), "shop", "127.0.0.1:1"));
 
     private static final Recall RECALL = new Recall(new UUID(9, 2), new UUID(9, 3), 4_000_000_000_000L);
+
+    private static final String SHARED_TOPIC = "shared-jobs";
+    private static final String SHARE_GROUP = "sharers";
+    private static final Lease SHARED = new Lease(2, 4_000_000_000_000L, 7, "sharer", 0, Lease.Kind.SHARE, "");
+    private static final Lease REJECTED = SHARED.asRejected(4_000_000_000_000L);
 
     private GoldenLevel23Features() {}
 
@@ -133,10 +140,22 @@ final class GoldenLevel23Features {
                 DeleteBefore.Cause.SPACE,
                 List.of(new DeleteBefore.Gap(cutId, 0, 1, 2)),
                 List.of(cutId)));
+        leaseToAShareConsumer(writer, cluster);
         GoldenImports.write(
                 writer, cluster.broker(cluster.awaitLeader()).leader().state());
         GoldenBranches.writeDiscarded(
                 writer, cluster.broker(cluster.awaitLeader()).leader().state());
+    }
+
+    private static void leaseToAShareConsumer(GoldenWriter writer, LocalCluster cluster) throws Exception {
+        var queue = new GroupQueueKey(SHARE_GROUP, createTopicWithThreeMessages(writer, cluster, SHARED_TOPIC), 0);
+        writer.commit(new UpdateConsumerProgress(
+                GoldenWriter.now(),
+                List.of(SHARE_GROUP),
+                List.of(
+                        new QueueChange(queue, new ProgressChange.Opened(0)),
+                        new QueueChange(queue, new ProgressChange.Leased(0, 1, SHARED)),
+                        new QueueChange(queue, new ProgressChange.Leased(1, 1, REJECTED)))));
     }
 
     /** A partition map of level 22 has partitions under the host's name, so the coordinator keeps this copy. */
@@ -180,6 +199,17 @@ final class GoldenLevel23Features {
         return state.topics().topic(topic).orElseThrow().topicId();
     }
 
+    private static QueueProgress shareGroupProgress(ReplicatedState state) {
+        return state.consumerGroups()
+                .copyProgress(new GroupQueueKey(SHARE_GROUP, idOf(state, SHARED_TOPIC), 0))
+                .orElseThrow();
+    }
+
+    /** A restore ends this lease. */
+    static void assertShareConsumerHoldsItsMessage(StoppedReplica replica) {
+        assertThat(shareGroupProgress(replica.replicated()).lease(0)).contains(SHARED);
+    }
+
     /** Checks a replica that has applied its whole log, or a restored one. */
     static void assertStoredIn(StoppedReplica replica) throws IOException {
         ReplicatedState state = replica.replicated();
@@ -205,6 +235,7 @@ final class GoldenLevel23Features {
         assertThat(List.of(0L, 1L, 2L)).map(progress::isAcked).containsExactly(false, true, false);
         assertThat(state.consumerGroups().messagesDeletedWithoutConsumerGroup(idOf(state, CUT_TOPIC)))
                 .isOne();
+        assertThat(shareGroupProgress(state).lease(1)).contains(REJECTED);
         GoldenImports.assertStoredIn(state);
         GoldenBranches.assertDiscardedIn(state);
     }

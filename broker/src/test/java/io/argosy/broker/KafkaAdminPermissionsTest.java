@@ -21,9 +21,14 @@ import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +49,10 @@ final class KafkaAdminPermissionsTest {
                         List.of(
                                 User.newBuilder().setName("root").setSuperuser(true),
                                 User.newBuilder().setName("app"),
-                                User.newBuilder().setName("operator").setQueues(100)))
+                                User.newBuilder()
+                                        .setName("operator")
+                                        .setQueues(100)
+                                        .setGroups(2)))
                 .setAccess(mode);
         for (String grant : List.of(
                 "app PUBLISH topic:a%*",
@@ -89,6 +97,27 @@ final class KafkaAdminPermissionsTest {
         }
         assertRejected(kafka.deleteOffset("a%billing", partition), Errors.GROUP_AUTHORIZATION_FAILED, "");
         assertRejected(kafka.deleteGroup("a%billing"), Errors.GROUP_AUTHORIZATION_FAILED, "");
+        describeGroupSettings(kafka, "a%billing").get();
+        assertRejected(setAttempts(kafka, "a%billing"), Errors.GROUP_AUTHORIZATION_FAILED, advice);
+        assertRejected(
+                kafka.admin()
+                        .deleteShareGroupOffsets("a%billing", Set.of("a%orders"))
+                        .all(),
+                Errors.GROUP_AUTHORIZATION_FAILED,
+                "");
+    }
+
+    private static KafkaFuture<?> describeGroupSettings(KafkaAdminClient kafka, String group) {
+        return kafka.admin()
+                .describeConfigs(List.of(new ConfigResource(ConfigResource.Type.GROUP, group)))
+                .all();
+    }
+
+    private static KafkaFuture<Void> setAttempts(KafkaAdminClient kafka, String group) {
+        var change = new AlterConfigOp(new ConfigEntry("share.delivery.count.limit", "3"), AlterConfigOp.OpType.SET);
+        return kafka.admin()
+                .incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(change)))
+                .all();
     }
 
     @ParameterizedTest
@@ -118,6 +147,7 @@ final class KafkaAdminPermissionsTest {
             try (var app = KafkaAdminClient.logIn(server.broker, "app", SECRET);
                     var operator = KafkaAdminClient.logIn(server.broker, "operator", SECRET)) {
                 assertHasOnlyTheRightsOfAnApplication(app, "argosy acl grant app manage");
+                setAttempts(operator, "a%workers").get();
                 operator.deleteGroup("a%billing").get();
                 operator.delete("a%orders").get();
             }
@@ -212,7 +242,12 @@ final class KafkaAdminPermissionsTest {
                                     .all(),
                             Errors.GROUP_AUTHORIZATION_FAILED,
                             "");
+                    assertRejected(describeGroupSettings(operator, name), Errors.GROUP_AUTHORIZATION_FAILED, "");
+                    assertRejected(setAttempts(operator, name), Errors.GROUP_AUTHORIZATION_FAILED, "");
                 }
+                root.commit("a%second", foreign);
+                root.commit("a%third", foreign);
+                assertRejected(setAttempts(operator, "a%fourth"), Errors.POLICY_VIOLATION, "quota");
                 for (boolean validateOnly : List.of(true, false)) {
                     assertRejected(
                             operator.create(topic("a%huge", 100), validateOnly), Errors.POLICY_VIOLATION, "quota");

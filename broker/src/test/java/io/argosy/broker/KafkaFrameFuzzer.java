@@ -150,7 +150,8 @@ final class KafkaFrameFuzzer {
             case "transactional_id" -> type.isNullable() ? RandomKafkaMessages.Overrides.NULL : NAME;
             case "topic_id" -> topicId;
             case "resource_type" -> (byte) 2;
-            case "member_id" -> "";
+            case "member_id" -> random.nextBoolean() ? "" : NAME;
+            case "max_records" -> 10;
             case "group_id" -> NAME + random.nextInt(20);
             case "protocol_type" -> "consumer";
             case "acks",

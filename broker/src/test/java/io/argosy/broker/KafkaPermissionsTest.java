@@ -41,6 +41,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.types.Type;
@@ -53,10 +54,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the permissions and quotas of Kafka clients against a broker. Each user owns the namespace with its name. */
 final class KafkaPermissionsTest {
     private static final String SECRET = "a-secret-of-all-users";
+
+    /** A user that may not open a share session gets {@code SHARE_SESSION_NOT_FOUND} (122) for its acknowledgements. */
+    private static final String DENIED = ".*errorCode=(29|30|122).*";
 
     /** The APIs whose responses do not depend on any topic or consumer group. */
     private static final Set<ApiMessageType> APIS_WITHOUT_RESOURCES = EnumSet.of(
@@ -110,7 +115,11 @@ final class KafkaPermissionsTest {
                     new Target("%DLQ%bob%g", Uuid.ZERO_UUID, "bob%g", false),
                     new Target("bob%t", Uuid.ZERO_UUID, "alice%g", false),
                     new Target("bob%t", Uuid.ZERO_UUID, "alice%g", true),
-                    new Target("bob%t", foreign, "alice%g", false));
+                    new Target("bob%t", foreign, "alice%g", false),
+                    new Target("bob%t", foreign, "alice%shared", false),
+                    new Target("bob%t", foreign, "alice%shared", true));
+            assertSucceeds(new Target("alice%t", own, "alice%shared", false)
+                    .call(alice, ApiMessageType.ALTER_SHARE_GROUP_OFFSETS, 0));
             Map<ApiMessageType, List<String>> before = callAll(alice, targets, LongRun.ENABLED);
 
             assertThat(KafkaFrameFuzzer.createTopic(bob, "bob%t")).isEqualTo(foreign);
@@ -120,6 +129,7 @@ final class KafkaPermissionsTest {
             assertSucceeds(bobs.call(bob, ApiMessageType.OFFSET_COMMIT, 8));
             assertSucceeds(bobs.call(bob, ApiMessageType.JOIN_GROUP, 3));
             assertSucceeds(targets.get(4).call(root, ApiMessageType.OFFSET_COMMIT, 8));
+            assertSucceeds(targets.get(7).call(root, ApiMessageType.ALTER_SHARE_GROUP_OFFSETS, 0));
 
             callAll(alice, targets, LongRun.ENABLED)
                     .forEach((api, after) -> assertThat(after).as(api.name).isEqualTo(before.get(api)));
@@ -145,8 +155,12 @@ final class KafkaPermissionsTest {
             responses.put(
                     api,
                     targets.stream()
-                            // The own consumer group is used only in the requests that also name topics.
-                            .filter(target -> target.group.equals("bob%g") || api.name.startsWith("Offset"))
+                            // The own consumer groups are used only in the requests that also name topics.
+                            .filter(target -> switch (target.group) {
+                                case "alice%g" -> api.name.startsWith("Offset");
+                                case "alice%shared" -> api.name.contains("Share");
+                                default -> true;
+                            })
                             .flatMap(target -> IntStream.rangeClosed(first, range.maxVersion())
                                     .mapToObj(version -> target.call(client, api, version)))
                             .map(response -> response.replaceAll("producerId=\\d+", ""))
@@ -200,6 +214,75 @@ final class KafkaPermissionsTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"topic", "group"})
+    void revokedPermissionEndsAWaitingShareFetchAndItsAcknowledgements(String resource) {
+        String name = "share-" + resource;
+        try (var client = owner(name, user -> {});
+                var root = connect("root");
+                var session = new ShareTestSession(
+                        connect(name), name + "%g", "a", KafkaFrameFuzzer.createTopic(client, name + "%t"))) {
+            assertSucceeds(Target.of(name).call(root, ApiMessageType.PRODUCE, 11));
+            assertThat(session.acquire(1)).containsExactly("0-0#1");
+            session.client.send(session.fetchRequest(1, 60_000), 2);
+
+            var kept = settings.getGrantsList().stream()
+                    .filter(grant -> grant.getAction() != GrantedAction.GRANTED_ACTION_SUBSCRIBE
+                            || !grant.getResource().equals(resource + ":" + name + "%*"))
+                    .toList();
+            settings.clearGrants().addAllGrants(kept);
+            applySettings();
+            assertSucceeds(Target.of(name).call(root, ApiMessageType.PRODUCE, 11));
+
+            assertThat(ShareTestSession.partitionsOf(session.client.receive()))
+                    .singleElement()
+                    .satisfies(partition -> {
+                        assertThat(partition.errorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+                        assertThat(partition.records().sizeInBytes()).isZero();
+                    });
+            assertThat(session.acknowledge(0, 0, ShareTestSession.ACCEPT)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+            assertThat(missingPermissions()).anyMatch(missing -> missing.startsWith(name + " " + resource + ":"));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SHARE_GROUP_HEARTBEAT", "SHARE_FETCH", "ALTER_SHARE_GROUP_OFFSETS"})
+    void shareGroupCountsAgainstTheQuotaOfConsumerGroups(ApiMessageType api) {
+        String name = "counted" + api.apiKey();
+        int version = api.highestSupportedVersion(false);
+        try (var client = owner(name, user -> user.setGroups(1))) {
+            Uuid id = KafkaFrameFuzzer.createTopic(client, name + "%t");
+            assertThat(new Target(name + "%t", id, name + "%first", false).call(client, api, version))
+                    .doesNotContainPattern("errorCode=[^0]");
+
+            assertThat(new Target(name + "%t", id, name + "%second", false).call(client, api, version))
+                    .contains("errorCode=" + Errors.GROUP_AUTHORIZATION_FAILED.code(), "quota");
+            assertThat(server.broker.leader().state().consumerGroups().exists(name + "%second"))
+                    .isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BYTES_OUT", "MESSAGES_OUT"})
+    void exhaustedQuotaShortensShareFetches(Quota quota) {
+        String name = "share-" + quota.label();
+        try (var client = owner(name, user -> quota.setLimit(user, 1));
+                var session = new ShareTestSession(
+                        connect(name), name + "%g", "a", KafkaFrameFuzzer.createTopic(client, name + "%t"))) {
+            for (int i = 0; i < 100; i++) {
+                assertSucceeds(Target.of(name).call(client, ApiMessageType.PRODUCE, 11));
+            }
+            assertThat(session.acquire(100)).containsExactly("0-0#1");
+
+            ShareFetchResponseData throttled = await().pollInSameThread()
+                    .until(
+                            () -> session.fetch(100, 0),
+                            response -> ShareTestSession.rangesOf(response).isEmpty());
+
+            assertThat(throttled.throttleTimeMs()).isPositive();
+        }
+    }
+
     @Test
     void patternOmitsAForbiddenTopicSilentlyAndItsNameIsRejected() {
         try (var client = owner("matching", user -> {});
@@ -239,14 +322,16 @@ final class KafkaPermissionsTest {
     @ParameterizedTest
     @CsvSource({
         "GRANTED_ACTION_PUBLISH, Metadata Produce",
-        "GRANTED_ACTION_SUBSCRIBE, Metadata Fetch ListOffsets OffsetForLeaderEpoch OffsetFetch OffsetCommit Heartbeat",
-        "GRANTED_ACTION_DESCRIBE, Metadata ListOffsets OffsetForLeaderEpoch OffsetFetch",
-        "GRANTED_ACTION_MANAGE, Metadata ListOffsets OffsetForLeaderEpoch OffsetFetch"
+        "GRANTED_ACTION_SUBSCRIBE, Metadata Fetch ListOffsets OffsetForLeaderEpoch OffsetFetch OffsetCommit Heartbeat"
+                + " ShareGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets ShareFetch ShareAcknowledge ShareGroupHeartbeat",
+        "GRANTED_ACTION_DESCRIBE, Metadata ListOffsets OffsetForLeaderEpoch OffsetFetch ShareGroupDescribe DescribeShareGroupOffsets",
+        "GRANTED_ACTION_MANAGE, Metadata ListOffsets OffsetForLeaderEpoch OffsetFetch ShareGroupDescribe DescribeShareGroupOffsets"
+                + " DeleteShareGroupOffsets"
     })
     void eachPermissionAllowsOnlyItsRequests(GrantedAction action, String allowed) {
         String name = "only" + action.getNumber();
         try (var client = owner(name, user -> {})) {
-            KafkaFrameFuzzer.createTopic(client, name + "%t");
+            var target = new Target(name + "%t", KafkaFrameFuzzer.createTopic(client, name + "%t"), name + "%g", false);
             settings.clearGrants();
             grant(name, action);
             applySettings();
@@ -258,8 +343,16 @@ final class KafkaPermissionsTest {
                                     ApiMessageType.OFFSET_FOR_LEADER_EPOCH,
                                     ApiMessageType.OFFSET_FETCH,
                                     ApiMessageType.OFFSET_COMMIT,
-                                    ApiMessageType.HEARTBEAT)
-                            .filter(api -> !Target.of(name).call(client, api, 4).matches(".*errorCode=(29|30).*"))
+                                    ApiMessageType.HEARTBEAT,
+                                    ApiMessageType.SHARE_GROUP_DESCRIBE,
+                                    ApiMessageType.DESCRIBE_SHARE_GROUP_OFFSETS,
+                                    ApiMessageType.ALTER_SHARE_GROUP_OFFSETS,
+                                    ApiMessageType.DELETE_SHARE_GROUP_OFFSETS,
+                                    ApiMessageType.SHARE_FETCH,
+                                    ApiMessageType.SHARE_ACKNOWLEDGE,
+                                    ApiMessageType.SHARE_GROUP_HEARTBEAT)
+                            .filter(api -> !target.call(client, api, Math.min(4, api.highestSupportedVersion(false)))
+                                    .matches(DENIED))
                             .map(api -> api.name))
                     .containsExactly(allowed.split(" ", -1));
         }
@@ -336,12 +429,34 @@ final class KafkaPermissionsTest {
             return new Target(namespace + "%t", Uuid.ZERO_UUID, namespace + "%g", false);
         }
 
+        /** Opens a share session first if the request needs one. */
         String call(KafkaTestClient client, ApiMessageType api, int version) {
+            if (api == ApiMessageType.SHARE_ACKNOWLEDGE) {
+                call(client, ApiMessageType.SHARE_FETCH, version);
+            }
             return client.call(request(api, version), version).toString();
         }
 
         ApiMessage request(ApiMessageType api, int version) {
-            return new RandomKafkaMessages(new Random(1), this::valueOf).request(api, version);
+            return new RandomKafkaMessages(
+                            new Random(1),
+                            (field, type) -> api.name.startsWith("Share")
+                                    ? shareValueOf(api, field, type)
+                                    : valueOf(field, type))
+                    .request(api, version);
+        }
+
+        private @Nullable Object shareValueOf(ApiMessageType api, String field, Type type) {
+            return switch (field) {
+                case "member_id" -> "member";
+                case "subscribed_topic_names" -> type.isArray() ? (Object) 1 : topic;
+                case "max_records" -> 1;
+                case "is_renew_ack" -> false;
+                case "share_session_epoch", "acknowledgement_batches" ->
+                    api == ApiMessageType.SHARE_ACKNOWLEDGE ? 1 : 0;
+                case "acknowledge_types" -> type.isArray() ? (Object) 1 : (Object) ShareTestSession.ACCEPT;
+                default -> valueOf(field, type);
+            };
         }
 
         private @Nullable Object valueOf(String field, Type type) {
@@ -354,8 +469,10 @@ final class KafkaPermissionsTest {
             return switch (field) {
                 case "name", "topic", "topic_names", "resource_name" ->
                     type.isNullable() && !topicId.equals(Uuid.ZERO_UUID) ? RandomKafkaMessages.Overrides.NULL : topic;
+                case "topic_name" -> topic;
                 case "topic_id" -> topicId;
-                case "group_id", "groups", "groups_names", "key", "coordinator_keys", "transactional_id" -> group;
+                case "group_id", "group_ids", "groups", "groups_names", "key", "coordinator_keys", "transactional_id" ->
+                    group;
                 case "records" ->
                     MemoryRecords.readableRecords(TestRecordBatch.of("value").bytes());
                 case "member_id" -> "";

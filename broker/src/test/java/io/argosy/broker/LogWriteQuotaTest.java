@@ -15,6 +15,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
+import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.RenewLeasesRequest;
@@ -45,6 +46,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,6 +149,7 @@ final class LogWriteQuotaTest {
                         "ADD_OFFSETS_TO_TXN",
                         "TXN_OFFSET_COMMIT",
                         "END_TXN",
+                        "ALTER_SHARE_GROUP_OFFSETS",
                         "RecallMessage",
                         "AlterTopic",
                         "CONFIGURE_GROUP");
@@ -248,6 +251,29 @@ final class LogWriteQuotaTest {
         await().until(() -> slowedCount() > slowed);
     }
 
+    /** These requests need records that the session holds, which the sweep lacks. */
+    @Test
+    void renewalsAndRejectionsOfShareConsumersAreChargedButAcceptingIsFree() throws Exception {
+        try (var session = new ShareTestSession(connect(USER), "sharing", "a", idOf("shared"))) {
+            KafkaFetchTest.publish(server.broker, "shared", 0, TestRecordBatch.of("x".repeat(10_000), "accepted"));
+            assertThat(session.acquire(2)).containsExactly("0-1#1");
+            Callable<?> renew = () -> assertThat(session.acknowledge(0, 0, ShareTestSession.RENEW))
+                    .isEqualTo(Errors.NONE);
+
+            await().pollInSameThread()
+                    .until(
+                            () -> costOf(renew),
+                            cost -> cost.logBytes > 0 && cost.logBytes <= ESTIMATE_FACTOR * cost.chargedBytes);
+            assertWaitsForTheQuota("renewal", renew);
+
+            long charged = chargedBytes();
+            assertThat(session.acknowledge(1, 1, ShareTestSession.ACCEPT)).isEqualTo(Errors.NONE);
+            assertThat(chargedBytes()).isEqualTo(charged);
+            assertThat(session.acknowledge(0, 0, ShareTestSession.REJECT)).isEqualTo(Errors.NONE);
+            await().until(() -> chargedBytes() > charged + 10_000);
+        }
+    }
+
     private static Map<String, Callable<?>> requestsOf(TestUser user) throws Exception {
         Map<String, Callable<?>> requests = new LinkedHashMap<>();
         for (var range : ((ApiVersionsResponseData) callKafka(user, new ApiVersionsRequestData(), 0)).apiKeys()) {
@@ -260,6 +286,13 @@ final class LogWriteQuotaTest {
                 default -> range.maxVersion();
             };
             requests.put("kafka/" + api.name(), () -> {
+                if (api.name.contains("Share")) {
+                    // A member would keep the later requests from changing its share group.
+                    var target = new KafkaPermissionsTest.Target("swept", idOf("swept"), api.name, false);
+                    try (var client = connect(user)) {
+                        return target.call(client, api, version);
+                    }
+                }
                 var target = new KafkaPermissionsTest.Target(
                         "swept", Uuid.ZERO_UUID, "kafka" + (joins ? logBytes() : 0), false);
                 return callKafka(user, target.request(api, version), version);
@@ -289,8 +322,19 @@ final class LogWriteQuotaTest {
     }
 
     private static ApiMessage callKafka(TestUser user, ApiMessage request, int version) {
-        try (var client = new KafkaTestClient(server.broker.clientAddress().port())) {
-            return client.logIn(user.name(), SECRET).call(request, version);
+        try (var client = connect(user)) {
+            return client.call(request, version);
+        }
+    }
+
+    private static KafkaTestClient connect(TestUser user) {
+        return new KafkaTestClient(server.broker.clientAddress().port()).logIn(user.name(), SECRET);
+    }
+
+    /** Creates the topic if necessary. */
+    private static Uuid idOf(String topic) {
+        try (var client = connect(TestUser.SUPERUSER)) {
+            return KafkaFrameFuzzer.createTopic(client, topic);
         }
     }
 

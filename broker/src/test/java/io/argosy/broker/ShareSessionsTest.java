@@ -17,6 +17,7 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import java.nio.file.Path;
@@ -27,6 +28,9 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -292,6 +296,36 @@ final class ShareSessionsTest {
             assertThat(error).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
             session.epoch = 0;
             assertThat(session.acquireNow(1)).isEmpty();
+        }
+    }
+
+    @Test
+    void brokerGroupAtAnEarlierLevelRejectsShareConsumersAndStoresNothing(@TempDir Path held) throws Exception {
+        try (var old = LocalCluster.startAtFeatureLevel(held, Feature.SHARE_GROUPS.level() - 1);
+                var client = KafkaFetchTest.connect(old.broker(1))) {
+            Broker broker = old.broker(1);
+            var target = new KafkaPermissionsTest.Target("jobs", createTopic(broker, "jobs"), "workers", false);
+            publish(broker, "jobs", 0, TestRecordBatch.of("job"));
+
+            for (var api : List.of(
+                    ApiMessageType.SHARE_GROUP_HEARTBEAT,
+                    ApiMessageType.SHARE_FETCH,
+                    ApiMessageType.ALTER_SHARE_GROUP_OFFSETS)) {
+                await().untilAsserted(() -> assertThat(target.call(client, api, api.highestSupportedVersion(false)))
+                        .contains("errorCode=" + Errors.UNSUPPORTED_VERSION.code(), "feature level 23"));
+            }
+
+            assertThat(client.<ApiVersionsResponseData>call(
+                                    new ApiVersionsRequestData()
+                                            .setClientSoftwareName("test")
+                                            .setClientSoftwareVersion("1"),
+                                    3)
+                            .finalizedFeatures())
+                    .extracting(feature -> feature.name())
+                    .contains("metadata.version")
+                    .doesNotContain("share.version");
+            assertThat(broker.leader().state().consumerGroups().exists("workers"))
+                    .isFalse();
         }
     }
 

@@ -31,7 +31,11 @@ final class ShareTestSession implements AutoCloseable {
     private final Uuid topic;
 
     ShareTestSession(Broker broker, String group, String member, Uuid topic) {
-        this.client = KafkaFetchTest.connect(broker);
+        this(KafkaFetchTest.connect(broker), group, member, topic);
+    }
+
+    ShareTestSession(KafkaTestClient client, String group, String member, Uuid topic) {
+        this.client = client;
         this.group = group;
         this.member = member;
         this.topic = topic;

@@ -39,6 +39,8 @@ import java.util.Optional;
  *  13 offset reset          as 7, then the offset below which acknowledgements stay; from feature level 23 on
  * </pre>
  *
+ * <p>The kind is the code of a {@link Lease.Kind}, which names the feature level that it needs.
+ *
  * @param groups the consumer group names, including at least those that the changes refer to
  * @param changes the changes, in the order in which they take effect
  */

@@ -62,7 +62,7 @@ class KafkaCodecTest {
         List<KafkaError> errors = List.of(KafkaError.values());
         var requests = new RandomKafkaMessages(random, (field, kind) -> null);
         var responses = new RandomKafkaMessages(random, (field, kind) -> switch (field) {
-            case "error_code", "partition_error_code" ->
+            case "error_code", "partition_error_code", "acknowledge_error_code" ->
                 errors.get(random.nextInt(errors.size())).code();
             // This list is always empty.
             case "topics" -> type == ApiMessageType.LIST_PARTITION_REASSIGNMENTS ? (Object) 0 : null;
