@@ -135,7 +135,7 @@ final class AdminReaders {
         scenario.layout.hosts().forEach(host -> assertFindsOn(host, scenario, random, request, matches));
     }
 
-    /** Reads all pages of a search, and checks that no message changes its ID. */
+    /** Reads all pages of a search, and checks that no message changes its ID. Ignores dead-letter copies. */
     private static void assertFindsOn(
             String host,
             Scenario scenario,
@@ -150,7 +150,9 @@ final class AdminReaders {
         List<FoundMessage> found = new ArrayList<>();
         do {
             var page = scenario.admin(host, stub -> stub.findMessages(request.build()));
-            found.addAll(page.getMessagesList());
+            page.getMessagesList().stream()
+                    .filter(hit -> !hit.getTopic().equals(scenario.shareGroup.deadLetterTopic))
+                    .forEach(found::add);
             assertThat(found).as(search).hasSizeLessThanOrEqualTo(scenario.model.entries.size());
             request.setNext(page.getNext());
         } while (!request.getNext().isEmpty());

@@ -220,6 +220,26 @@ class FeatureCombinationTest {
                         + " set a SCRAM password, restart a replica and make it lead");
     }
 
+    @Test
+    void shareConsumersKeepTheirDecisionsThroughTransactionsCompactionAndAnOutage() throws Exception {
+        verifyScript(
+                Layout.REPLICATED_COORDINATOR,
+                "send with Kafka, open a transaction, send with Argosy, run a share consumer, abort, open a transaction, commit,"
+                        + " run a share consumer while a participant is down, send with Kafka, compact, change the leader,"
+                        + " run a share consumer");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"ONE_BROKER_GROUP", "REPLICATED_PARTICIPANT"})
+    void shareConsumersKeepTheirDecisionsThroughAFullStorageAndARestore(Layout wanted) throws Exception {
+        verifyScript(
+                wanted,
+                "send with Kafka, send with Kafka, run a share consumer, retry a payment, fill the storage, cut for space,"
+                        + " send with Kafka, run a share consumer, open a transaction, restore, send with remoting, run a share consumer,"
+                        + " truncate, move to history, run a share consumer");
+    }
+
     private static void verifyScript(Layout wanted, String operations) throws Exception {
         var random = new SplittableRandom(1);
         verify(

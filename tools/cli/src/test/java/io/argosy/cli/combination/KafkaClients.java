@@ -23,6 +23,7 @@ import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -130,13 +131,26 @@ final class KafkaClients implements AutoCloseable {
         return member;
     }
 
-    private KafkaConsumer<String, String> newConsumer(IsolationLevel level, Map<String, ?> specific) {
+    /** Returns a share consumer that must acknowledge each record. */
+    KafkaShareConsumer<String, String> newShareConsumer(String group) {
+        var config =
+                config(Map.of("group.id", group, "share.acknowledgement.mode", "explicit", "fetch.max.wait.ms", 20));
+        var consumer = new KafkaShareConsumer<>(config, newDeserializer(), newDeserializer());
+        consumer.subscribe(List.of(topic));
+        return consumer;
+    }
+
+    private static StringDeserializer newDeserializer() {
         var deserializer = new StringDeserializer();
         deserializer.configure(Map.of("deserializer.encoding", ISO_8859_1.name()), false);
+        return deserializer;
+    }
+
+    private KafkaConsumer<String, String> newConsumer(IsolationLevel level, Map<String, ?> specific) {
         var config = config(specific);
         config.put("isolation.level", level.toString());
         config.put("fetch.max.wait.ms", 0);
-        return new KafkaConsumer<>(config, deserializer, deserializer);
+        return new KafkaConsumer<>(config, newDeserializer(), newDeserializer());
     }
 
     /** Polls until the consumer's position has reached the end. */

@@ -69,6 +69,11 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     (scenario, random) -> ClientOperations.endTransaction(scenario, random, false)),
             new Operation("commit a Kafka offset", 4, HAS_MESSAGES, ClientOperations::commitKafkaOffset),
             new Operation("commit a pull offset", 4, HAS_MESSAGES, ClientOperations::commitPullOffset),
+            new Operation(
+                    "run a share consumer",
+                    14,
+                    HAS_MESSAGES,
+                    (scenario, random) -> scenario.shareGroup.consume(random)),
             new Operation("delete Kafka offsets", 12, HAS_KAFKA_OFFSETS, ClientOperations::deleteKafkaOffsets),
             new Operation(
                     "switch the timestamp type",
@@ -195,6 +200,11 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     2,
                     TOPIC_EXISTS.and(Scenario::isMapped),
                     Outages::restartConsumer),
+            new Operation(
+                    "run a share consumer while a participant is down",
+                    2,
+                    TOPIC_EXISTS.and(Scenario::isMapped),
+                    Outages::runShareConsumer),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),
             new Operation("restore", 1, scenario -> true, AdminOperations::restore),
             new Operation("hand over", 1, scenario -> true, AdminOperations::handOver));

@@ -43,6 +43,17 @@ final class Outages {
         return description + " " + consumer;
     }
 
+    static String runShareConsumer(Scenario scenario, RandomGenerator random) throws Exception {
+        var decisions = new StringBuilder();
+        scenario.shareGroup.prepare();
+        String description = stopBrokerGroup(
+                scenario,
+                random,
+                pick(random, scenario.layout.participants()),
+                (kafka, queues) -> decisions.append(scenario.shareGroup.consume(kafka, queues, random.nextLong())));
+        return description + " " + decisions;
+    }
+
     /** @param furtherCheck gets new clients, which have no metadata from before the outage, and the healthy queues */
     private static String stopBrokerGroup(
             Scenario scenario,

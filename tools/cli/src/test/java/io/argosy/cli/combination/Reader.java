@@ -33,6 +33,8 @@ record Reader(String name, Check check) {
             new Reader("imported topic", (scenario, random) -> scenario.migrated.verify(random)),
             new Reader("Kafka clients of the spread topic", (scenario, random) -> scenario.spread.verifyPartitions()),
             new Reader("Kafka consumer of all dead letters", (scenario, random) -> scenario.spread.verifyDeadLetters()),
+            new Reader(
+                    "dead letters of the share group", (scenario, random) -> scenario.shareGroup.verifyDeadLetters()),
             ofTopic("Argosy pull consumer", ClientReaders::pullWithArgosy),
             ofTopic("Kafka consumer on a follower", FollowerReaders::fetch),
             ofTopic("Argosy pull consumer on a follower", FollowerReaders::pull),

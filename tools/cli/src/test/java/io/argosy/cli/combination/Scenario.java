@@ -59,6 +59,7 @@ final class Scenario implements AutoCloseable {
     final Reminders reminders;
     final MigratedTopic migrated;
     final ScramUser scramUser;
+    final ShareGroup shareGroup;
 
     KafkaClients journalClients;
     KafkaClients kafka;
@@ -88,6 +89,7 @@ final class Scenario implements AutoCloseable {
         this.reminders = new Reminders(this);
         this.migrated = new MigratedTopic(this);
         this.scramUser = new ScramUser(this);
+        this.shareGroup = new ShareGroup(this);
         connect();
         try {
             createTopics();
@@ -373,6 +375,7 @@ final class Scenario implements AutoCloseable {
             reminders.deleteTopics();
             migrated.deleteTopic();
             scramUser.delete();
+            shareGroup.deleteTopic();
             if (isBackupEnabled()) {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);
                 layout.brokerGroups.forEach(group -> admin(group, stub -> stub.changeBackup(request.build())));
