@@ -1,6 +1,7 @@
 package io.argosy.broker.api;
 
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.wire.protocol.ShareConsumerTerms;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +13,7 @@ import java.util.Set;
  */
 public interface ShareSessionApi {
 
-    /** How long a lease lasts unless its consumer group has an acknowledgement timeout of its own. */
-    Duration LOCK_DURATION_DEFAULT = Duration.ofSeconds(30);
+    Duration LOCK_DURATION_DEFAULT = ShareConsumerTerms.LOCK_DURATION_DEFAULT;
 
     /**
      * @param clientName the start of the name by which operators recognize the member

@@ -75,7 +75,7 @@ public final class ConsumerGroupRegistry {
 
     private final AtomicLong admissionCounter = new AtomicLong();
 
-    // The IDs of the topics that may have had RocketMQ or Argosy consumers at the election. Event loop only.
+    // The IDs of the topics that may have had RocketMQ, Argosy or share consumers at the election. Event loop only.
     private final Map<String, IntPredicate> reconnectingTopicsByGroup = new HashMap<>();
     private long reconnectDeadlineNanos;
 
@@ -201,11 +201,13 @@ public final class ConsumerGroupRegistry {
                         .revokedPermission(caller, topic, group)
                         .orElseGet(() -> new BrokerError(ErrorCode.FORBIDDEN, conflict + "Kafka" + advice));
             case REMOTING, LEASED_OR_PULLED ->
-                new GroupError(GroupError.Reason.INCOMPATIBLE_PROTOCOL, conflict + "RocketMQ or Argosy" + advice);
+                new GroupError(
+                        GroupError.Reason.INCOMPATIBLE_PROTOCOL, conflict + "RocketMQ, Argosy or share" + advice);
             case AWAITING_RECONNECTION ->
                 new BrokerError(
                         ErrorCode.HA_NOT_AVAILABLE,
-                        "the leader has just changed, and RocketMQ or Argosy consumers of consumer group " + group
+                        "the leader has just changed, and RocketMQ, Argosy or share consumers of consumer group "
+                                + group
                                 + " may still be reconnecting: Kafka consumers wait for up to "
                                 + ClientRegistry.NEW_LEADER_GRACE.toSeconds() + " seconds");
             case IDLE -> throw new IllegalArgumentException("an idle topic admits every consumer");

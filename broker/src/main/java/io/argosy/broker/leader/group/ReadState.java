@@ -16,9 +16,9 @@ public enum ReadState {
     AWAITING_KAFKA(ADMIT, RETRY, RETRY, RETRY),
     /** Remoting members subscribe to the topic. */
     REMOTING(REJECT, ADMIT, ADMIT, WITHHOLD),
-    /** A receive request is waiting, or a RocketMQ or Argosy client subscribes to the topic or may do so. */
+    /** A receive request is waiting, or a RocketMQ, Argosy or share consumer subscribes to the topic or may do so. */
     LEASED_OR_PULLED(REJECT, ADMIT, ADMIT, ADMIT),
-    /** RocketMQ or Argosy consumers of the previous leader may still be reconnecting. */
+    /** RocketMQ, Argosy or share consumers of the previous leader may still be reconnecting. */
     AWAITING_RECONNECTION(RETRY, ADMIT, ADMIT, ADMIT),
     IDLE(ADMIT, ADMIT, ADMIT, ADMIT);
 

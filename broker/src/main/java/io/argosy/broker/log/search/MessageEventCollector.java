@@ -464,6 +464,9 @@ final class MessageEventCollector {
         if (same && (before.visibleAtMillis() == lease.visibleAtMillis() || unassigned)) {
             return; // Not an event: the entry only confirms a delivery, or hides a message during a move.
         }
+        if (lease.kind() == Lease.Kind.REJECTED) {
+            return; // The move to the dead-letter queue reports the rejection.
+        }
         EventType type = unassigned || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
                 ? EventType.RETURNED
                 : same ? EventType.EXTENDED : EventType.TAKEN;

@@ -184,9 +184,10 @@ final class ForwardedOffsetsTest {
     void consumersOfAnotherProtocolAtTheHostKeepTheirTopic() {
         startPushConsumerAtHost();
 
-        assertThatThrownBy(() -> world.await(remote.start())).hasMessageContaining("RocketMQ or Argosy consumers");
+        assertThatThrownBy(() -> world.await(remote.start()))
+                .hasMessageContaining("RocketMQ, Argosy or share consumers");
         assertThatThrownBy(() -> world.await(remote.commit(1, "")))
-                .hasMessageContaining("RocketMQ or Argosy consumers");
+                .hasMessageContaining("RocketMQ, Argosy or share consumers");
     }
 
     @Test
@@ -247,7 +248,7 @@ final class ForwardedOffsetsTest {
         assertThatThrownBy(() -> world.await(remote.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
         assertThatThrownBy(() -> world.await(remote.join()))
                 .cause()
-                .hasMessageContaining("RocketMQ or Argosy consumers")
+                .hasMessageContaining("RocketMQ, Argosy or share consumers")
                 .isInstanceOfSatisfying(
                         GroupError.class,
                         error -> assertThat(error.reason()).isEqualTo(GroupError.Reason.INCOMPATIBLE_PROTOCOL));
@@ -269,7 +270,7 @@ final class ForwardedOffsetsTest {
         assertThat(added.verdictForPushConsumer("remote")).isEqualTo(Verdict.ADMIT);
         assertThatThrownBy(() -> world.await(remote.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
         assertThatThrownBy(() -> world.await(remote.heartbeat(false)))
-                .hasMessageContaining("RocketMQ or Argosy consumers");
+                .hasMessageContaining("RocketMQ, Argosy or share consumers");
     }
 
     @Test

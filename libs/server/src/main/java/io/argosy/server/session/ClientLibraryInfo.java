@@ -3,6 +3,7 @@ package io.argosy.server.session;
 import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.KnownClient;
+import io.argosy.wire.protocol.ShareConsumerTerms;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import java.net.InetSocketAddress;
@@ -52,7 +53,7 @@ public record ClientLibraryInfo(
 
     /** Describes a Kafka share consumer. It leases messages, so the rules for members that commit offsets do not apply. */
     public static ClientLibraryInfo ofShareConsumer(String address) {
-        return new ClientLibraryInfo("", "kafka-share", address, "", KnownClient.UNKNOWN, false);
+        return new ClientLibraryInfo("", ShareConsumerTerms.LIBRARY_VERSION, address, "", KnownClient.UNKNOWN, false);
     }
 
     private static String truncate(String text) {

@@ -100,8 +100,8 @@ final class GroupSettingsCommands {
                 description =
                         "Time that a push consumer has to acknowledge a message before the message is redelivered."
                                 + " This timeout applies only to consumers that cannot extend their own deadline, such as"
-                                + " RocketMQ gRPC clients. Use a duration from 30s to 3h, or 'default' (15m, or 3h for FIFO"
-                                + " topics)")
+                                + " RocketMQ gRPC clients, and to Kafka share consumers. Use a duration from 30s to 3h, or"
+                                + " 'default' (15m; 3h for FIFO topics, 30s for share consumers)")
         private @Nullable String ackTimeout;
 
         @Option(

@@ -226,7 +226,8 @@ final class SettingsCommandsTest extends ClusterPerClass {
 
     @Test
     void acknowledgementTimeoutIsSetAndShown() throws IOException {
-        run("group create timely").assertOutContains("acknowledgement timeout 15m (3h for FIFO topics)");
+        run("group create timely")
+                .assertOutContains("acknowledgement timeout 15m (3h for FIFO topics, 30s for share consumers)");
         assertThat(run("group alter timely --ack-timeout 5m").out())
                 .contains("acknowledgement timeout 5m")
                 .doesNotContain("FIFO");

@@ -21,6 +21,7 @@ import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.text.Durations;
 import java.time.Duration;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -134,10 +135,17 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     private static String ackTimeoutLine(GroupSettingsInfo settings) {
         Duration timeout = Duration.ofMillis(settings.getAckTimeoutMillis());
         Duration fifo = Duration.ofMillis(settings.getFifoAckTimeoutMillis());
+        Duration share = GroupSettingsFormat.shareAckTimeout(settings);
+        var exceptions = new StringJoiner(", ", " (", ")").setEmptyValue("");
+        if (!fifo.equals(timeout)) {
+            exceptions.add(Durations.format(fifo) + " for FIFO topics");
+        }
+        if (!share.equals(timeout)) {
+            exceptions.add(Durations.format(share) + " for share consumers");
+        }
         return timeout.isZero()
                 ? ""
-                : System.lineSeparator() + "acknowledgement timeout " + Durations.format(timeout)
-                        + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
+                : System.lineSeparator() + "acknowledgement timeout " + Durations.format(timeout) + exceptions;
     }
 
     public static String formatSettings(GroupSettingsInfo settings) {

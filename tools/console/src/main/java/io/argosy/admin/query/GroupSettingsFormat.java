@@ -4,6 +4,8 @@ import io.argosy.admin.format.OutputFields;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.IfExpired;
+import io.argosy.wire.protocol.ShareConsumerTerms;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -20,6 +22,7 @@ public final class GroupSettingsFormat {
             .json("ifAllFail", settings -> isBackoffEnabled(settings) ? "wait" : "go-on")
             .json("ackTimeoutMillis", settings -> reportedAckTimeout(settings.getAckTimeoutMillis()))
             .json("fifoAckTimeoutMillis", settings -> reportedAckTimeout(settings.getFifoAckTimeoutMillis()))
+            .json("shareAckTimeoutMillis", settings -> shareAckTimeout(settings).toMillis())
             .json(
                     "priorityFactor",
                     settings -> Optional.of(settings.getPriorityFactor()).filter(any -> settings.hasPriorityFactor()))
@@ -41,6 +44,12 @@ public final class GroupSettingsFormat {
     /** Returns the acknowledgement timeout, or empty for older brokers, which report 0. */
     private static Optional<Long> reportedAckTimeout(long ackTimeoutMillis) {
         return ackTimeoutMillis == 0 ? Optional.empty() : Optional.of(ackTimeoutMillis);
+    }
+
+    /** Returns how long a Kafka share consumer holds a record. */
+    public static Duration shareAckTimeout(GroupSettingsInfo settings) {
+        long ownMillis = settings.getOwn().getAckTimeoutMillis();
+        return ownMillis == 0 ? ShareConsumerTerms.LOCK_DURATION_DEFAULT : Duration.ofMillis(ownMillis);
     }
 
     public static boolean isBackoffEnabled(GroupSettingsInfo settings) {

@@ -8,6 +8,7 @@ import io.argosy.admin.health.GroupMeasurements;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v2.ClientType;
+import io.argosy.wire.protocol.ShareConsumerTerms;
 import io.argosy.wire.text.Durations;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,6 +136,9 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
 
     /** Returns the client type, such as {@code push-consumer}. */
     private static String type(ClientInfo client) {
+        if (client.getVersion().equals(ShareConsumerTerms.LIBRARY_VERSION)) {
+            return "share-consumer";
+        }
         ClientType type = ClientType.forNumber(client.getClientType());
         return type == null || type == ClientType.CLIENT_TYPE_UNSPECIFIED
                 ? "unknown"
