@@ -360,7 +360,8 @@ public final class LeaderWiring {
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
                 dependencies.group, state.features(), state.pending(), pendingBudget::rejectionReason);
-        importer = new MessageImporter(proposer, state.queues(), gate, delays, clock);
+        importer =
+                new MessageImporter(proposer, state.queues(), gate, delays, pendingBudget::availableToAnyTopic, clock);
         ConsumerGroupAccess groups = new ConsumerGroupAccess(
                 state.consumerGroups()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),

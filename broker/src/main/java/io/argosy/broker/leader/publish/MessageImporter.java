@@ -10,6 +10,7 @@ import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.pending.PendingMessageTable.Totals;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Validates and proposes the messages that a migration copies from RocketMQ (docs/adr/0148). May block on the state store. */
 public record MessageImporter(
@@ -27,6 +29,7 @@ public record MessageImporter(
         QueueIndex queues,
         WriteGate gate,
         DelayedMessageAdmission delays,
+        Supplier<Totals> pendingAvailable,
         InstantSource clock) {
 
     /**

@@ -53,8 +53,15 @@ public final class PendingMessageBudget {
 
     /** Returns whether half of the budget is used. Until then, no topic can have filled its share. */
     public boolean isHalfUsed() {
+        Totals available = availableToAnyTopic();
+        return available.messages() == 0 || available.bytes() == 0;
+    }
+
+    /** Returns what remains of the first half of the budget. */
+    public Totals availableToAnyTopic() {
         Totals all = state.pending().totals();
-        return all.messages() >= messagesMax / 2 || all.bytes() >= bytesMax(limits.get()) / 2;
+        return new Totals(
+                Math.max(0, messagesMax / 2 - all.messages()), Math.max(0, bytesMax(limits.get()) / 2 - all.bytes()));
     }
 
     private static long bytesMax(StorageLimits now) {

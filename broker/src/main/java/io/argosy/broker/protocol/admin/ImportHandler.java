@@ -5,6 +5,7 @@ import io.argosy.broker.state.command.ChangeImport;
 import io.argosy.broker.state.command.ImportRecord;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.migration.ImportTable;
+import io.argosy.broker.state.pending.PendingMessageTable.Totals;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ChangeImportRequest;
@@ -145,7 +146,12 @@ record ImportHandler(AdminDependencies dependencies, InstantSource clock) {
     /** The tool decides from the response whether a step is done, so it must include every committed one. */
     void describe(DescribeImportsRequest request, AdminCall<DescribeImportsResponse> call) {
         call.after(dependencies.leader().proposer().confirmLeadership(), applied -> {
-            var response = DescribeImportsResponse.newBuilder().setStatus(AdminResponses.OK);
+            Totals available =
+                    dependencies.leader().importer().pendingAvailable().get();
+            var response = DescribeImportsResponse.newBuilder()
+                    .setStatus(AdminResponses.OK)
+                    .setPendingMessagesAvailable(available.messages())
+                    .setPendingBytesAvailable(available.bytes());
             selectedTopics(request).forEach(topic -> response.addTopics(describe(topic)));
             call.respond(response.build());
         });

@@ -74,6 +74,7 @@ final class CutOver {
                     ? planner.planResumption(state, earlier.get())
                     : planner.plan(state, topics, ignoredGroups);
             prepare(plan.stored().record());
+            requireRoomForPendingMessages(plan);
             confirmation.accept(plan);
             if (earlier.isEmpty()) {
                 catchUp(plan.copies());
@@ -115,6 +116,11 @@ final class CutOver {
             CommandFailure.rejectIfPresent(!unsupported.isEmpty(), String.join("\n", unsupported));
         });
         var unused = openTransactions(record);
+    }
+
+    private void requireRoomForPendingMessages(CutOverPlanner.Plan plan) {
+        CutOverRecord record = plan.stored().record();
+        new PendingImport(migration, record.withSnapshots(takeSnapshots(record)), plan.copies()).requireRoom();
     }
 
     private PendingMessages pendingOf(CutOverRecord record, String broker) {

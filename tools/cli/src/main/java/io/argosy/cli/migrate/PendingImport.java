@@ -12,6 +12,7 @@ import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SystemTopics;
 import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DescribeImportsResponse;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
@@ -21,6 +22,7 @@ import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -66,6 +68,37 @@ final class PendingImport {
             throw rejections.values().iterator().next();
         }
         return count;
+    }
+
+    /** Fails unless each broker group has room for the messages that are not due yet. It changes nothing. */
+    void requireRoom() {
+        Map<String, LongSummaryStatistics> sizesByBrokerGroup = new TreeMap<>();
+        long nowMillis = migration.clock().millis();
+        for (BrokerImport each : Workers.map(record.snapshots().keySet(), BrokerImport::new)) {
+            for (PendingItem item : each.scan.items()) {
+                if (item.dueMillis() > nowMillis) {
+                    sizesByBrokerGroup
+                            .computeIfAbsent(
+                                    each.destinationOf(item).brokerGroup, absent -> new LongSummaryStatistics())
+                            .accept(item.sizeBytes());
+                }
+            }
+        }
+        sizesByBrokerGroup.forEach(this::requireRoom);
+    }
+
+    private void requireRoom(String brokerGroup, LongSummaryStatistics sizes) {
+        DescribeImportsResponse limits = migration.target().pendingLimits(brokerGroup);
+        if (sizes.getCount() > limits.getPendingMessagesAvailable()
+                || sizes.getSum() > limits.getPendingBytesAvailable()) {
+            throw CommandFailure.failed(
+                    "RocketMQ has " + TextFormatting.formatCount(sizes.getCount(), "delayed message")
+                            + " of " + TextFormatting.formatSize(sizes.getSum()) + " for broker group " + brokerGroup
+                            + ", which has room for "
+                            + TextFormatting.formatCount(limits.getPendingMessagesAvailable(), "message") + " of "
+                            + TextFormatting.formatSize(limits.getPendingBytesAvailable())
+                            + ". A cut-over may fill an eighth of the storage limit; add disk space or raise raft.maxBytes, or wait until some are delivered");
+        }
     }
 
     /** Returns a sentence for each way in which the brokers have messages that Argosy lacks. It changes nothing. */

@@ -12,6 +12,7 @@ import io.argosy.proto.v1.ChangeImportResponse;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeImportsRequest;
+import io.argosy.proto.v1.DescribeImportsResponse;
 import io.argosy.proto.v1.ImportConsumerOffsets;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
@@ -64,6 +65,11 @@ final class TargetCluster {
 
     Optional<TargetTopic> find(String brokerGroup, String name) {
         return describe(brokerGroup, List.of(name)).stream().findFirst();
+    }
+
+    /** Returns a response whose limits on pending messages are those of the broker group. */
+    DescribeImportsResponse pendingLimits(String brokerGroup) {
+        return call(brokerGroup, stub -> stub.describeImports(DescribeImportsRequest.getDefaultInstance()));
     }
 
     private List<TargetTopic> describe(String brokerGroup, Collection<String> names) {

@@ -512,12 +512,28 @@ final class CutOverTest extends MigrationFixture {
     }
 
     @Test
-    void timersBeyondTheLimitOnPendingMessagesHoldBackNoOtherQueue() {
+    void timersBeyondTheLimitOnPendingMessagesRejectTheCutOverBeforeTheSeal() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        addLargeTimers(site.clock().millis() + Duration.ofDays(1).toMillis());
+        follow();
+        source.beforeRequest = request -> assertThat(request).isNotEqualTo("seal");
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("2 delayed messages", "g1", "raft.maxBytes");
+
+        assertThat(a().topics.values()).noneMatch(SourceTopic::isSealed);
+    }
+
+    /** The share of a topic is 4.5 MiB. */
+    private void addLargeTimers(long dueMillis) {
+        a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
+        a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
+    }
+
+    @Test
+    void timersThatExceedTheLimitAfterTheCheckHoldBackNoOtherQueue() {
         a().create(topic, 1).commit(group, topic, 0, 0);
         long dueMillis = site.clock().millis() + Duration.ofDays(1).toMillis();
-        // The share of a topic is 4.5 MiB.
-        a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
-        a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
+        before("seal", () -> addLargeTimers(dueMillis));
         // These put the dead letter beyond the first window of the import.
         for (int i = 0; i < 2048; i++) {
             a().addPending(PendingItem.Kind.TIMER, dueMillis + 1, topic, 0, "", "later");

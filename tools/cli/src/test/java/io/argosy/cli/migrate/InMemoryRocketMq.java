@@ -181,9 +181,20 @@ final class InMemoryRocketMq implements SourceCluster {
             if (!group.isEmpty()) {
                 message.property(RemotingProperties.RETRY_TOPIC, topic).reconsumeTimes(3);
             }
+            StoredRemotingMessage record = message.build();
             pending.put(
-                    new PendingItem(kind, dueMillis, topic, queueId, group, position, 0, storedIn, position),
-                    message.build());
+                    new PendingItem(
+                            kind,
+                            dueMillis,
+                            topic,
+                            queueId,
+                            group,
+                            position,
+                            0,
+                            storedIn,
+                            position,
+                            record.raw().size()),
+                    record);
         }
 
         @Override
@@ -300,7 +311,8 @@ final class InMemoryRocketMq implements SourceCluster {
 
         @Override
         public String checkpoint() {
-            beforeRequest.accept("checkpoint");
+            boolean isSealed = topics.values().stream().anyMatch(SourceTopic::isSealed);
+            beforeRequest.accept(isSealed ? "checkpoint" : "checkpointBeforeSeal");
             return "checkpoint of " + name;
         }
 

@@ -13,6 +13,7 @@ import java.util.HexFormat;
  * @param group the only consumer group that is to receive the message, or an empty string for all
  * @param rank orders the items of one due time and kind, together with {@code tieBreaker}
  * @param storedIn the queue that holds the record
+ * @param sizeBytes the size of the record with an uncompressed body
  */
 public record PendingItem(
         Kind kind,
@@ -23,7 +24,8 @@ public record PendingItem(
         long rank,
         long tieBreaker,
         SourceQueue storedIn,
-        long storedOffset) {
+        long storedOffset,
+        int sizeBytes) {
 
     /** The order of {@link #sortKey}. */
     public static final Comparator<PendingItem> ORDER = Comparator.comparing(PendingItem::isDeadLetter)
@@ -54,7 +56,7 @@ public record PendingItem(
     }
 
     PendingItem withTieBreaker(long value) {
-        return new PendingItem(kind, dueMillis, topic, queueId, group, rank, value, storedIn, storedOffset);
+        return new PendingItem(kind, dueMillis, topic, queueId, group, rank, value, storedIn, storedOffset, sizeBytes);
     }
 
     /** Returns whether RocketMQ would have delivered the message to a POP consumer again. */

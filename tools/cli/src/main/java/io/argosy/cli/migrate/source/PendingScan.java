@@ -3,6 +3,7 @@ package io.argosy.cli.migrate.source;
 import io.argosy.cli.migrate.source.PendingItem.Kind;
 import io.argosy.cli.migrate.source.PendingMessages.UnexpectedArrival;
 import io.argosy.cli.migrate.source.QueueRead.Gap;
+import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.ArrayList;
@@ -103,7 +104,19 @@ final class PendingScan implements PendingMessages.Scan {
                 record.queueOffset(),
                 MessageIdentity.hash(queue.topic() + '/' + queue.id()),
                 queue,
-                record.queueOffset()));
+                record.queueOffset(),
+                uncompressedSizeOf(record)));
+    }
+
+    private static int uncompressedSizeOf(StoredRemotingMessage record) {
+        try {
+            return record.raw().size()
+                    - record.body().size()
+                    + ImportedContent.body(record).size();
+        } catch (IllegalArgumentException e) {
+            // The import reports such a body.
+            return record.raw().size();
+        }
     }
 
     private String originOf(Map<String, String> properties) {
@@ -161,7 +174,8 @@ final class PendingScan implements PendingMessages.Scan {
                 rank,
                 tieBreaker,
                 storedIn,
-                record.queueOffset());
+                record.queueOffset(),
+                uncompressedSizeOf(record));
     }
 
     /** Reads the whole retained queue, because a timer can wait for days and RocketMQ has no request for its wheel. */
@@ -260,7 +274,8 @@ final class PendingScan implements PendingMessages.Scan {
                         receipt.offset(),
                         MessageIdentity.hash(queue.topic() + '/' + queue.id() + '@' + receipt.group()),
                         queue,
-                        receipt.offset()));
+                        receipt.offset(),
+                        uncompressedSizeOf(record)));
     }
 
     @Override
