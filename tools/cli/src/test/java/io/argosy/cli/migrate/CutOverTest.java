@@ -356,15 +356,14 @@ final class CutOverTest extends MigrationFixture {
     }
 
     @Test
-    void truncatedOrGrownCopyFailsTheProof() {
+    void truncatedCopyFailsTheProofAndNoCopyGrows() {
         followATopicWithPendingMessages();
         site.run("topic truncate --yes --before 1 --broker-group g2", topic).assertSucceeded();
         assertThatThrownBy(this::cutOver)
                 .hasMessageContainingAll("has the offsets 0 to 4, but its copy has 1 to 4", "is unsealed");
         assertSourceIsOpen();
 
-        target.addQueues(part("g2"), 2);
-        assertThatThrownBy(this::cutOver).hasMessageContaining("{g1=2, g2=2} in Argosy instead of {g1=2, g2=1}");
+        assertThatThrownBy(() -> target.addQueues(part("g2"), 2)).hasMessageContaining("cannot get more queues");
     }
 
     @Test
