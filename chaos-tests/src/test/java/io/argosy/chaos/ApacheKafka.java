@@ -34,6 +34,9 @@ final class ApacheKafka implements AutoCloseable {
             transaction.state.log.num.partitions=1
             transaction.state.log.replication.factor=1
             transaction.state.log.min.isr=1
+            share.coordinator.state.topic.num.partitions=1
+            share.coordinator.state.topic.replication.factor=1
+            share.coordinator.state.topic.min.isr=1
             group.initial.rebalance.delay.ms=0
             """;
 
@@ -122,13 +125,17 @@ final class ApacheKafka implements AutoCloseable {
         PollingWaiter.await("the restart of Kafka; see " + log, () -> TestCluster.isListening(port));
     }
 
-    /** Returns the class path of the broker and its tools. Skips the test if they are not installed. */
     static String classPath() {
+        return libraries() + "/*";
+    }
+
+    /** Returns the directory with the jars of the broker and its tools. Skips the test if they are not installed. */
+    static Path libraries() {
         Path libraries = TestCluster.homePath("target/tools/kafka/lib");
         assumeTrue(
                 Files.exists(libraries.resolve("kafka-server-" + VERSION + ".jar")),
                 "SKIPPED: needs Apache Kafka; run scripts/setup-tests.sh kafka");
-        return libraries + "/*";
+        return libraries;
     }
 
     private Process launch(String... arguments) throws IOException {

@@ -36,6 +36,8 @@ class KafkaFramesRecordingIT {
                         "log.retention.ms=-1",
                         "group.consumer.assignment.interval.ms=0",
                         "group.consumer.assignor.offload.enable=false",
+                        "group.share.assignment.interval.ms=0",
+                        "group.share.assignor.offload.enable=false",
                         "transaction.abort.timed.out.transaction.cleanup.interval.ms=500");
                 Admin admin = kafka.newAdmin()) {
             List<String> observed = FrameSuite.run(

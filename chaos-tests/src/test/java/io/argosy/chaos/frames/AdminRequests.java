@@ -10,6 +10,9 @@ import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -176,6 +179,17 @@ final class AdminRequests {
                 .add(new OffsetDeleteRequestTopic()
                         .setName(topic.name())
                         .setPartitions(List.of(new OffsetDeleteRequestPartition().setPartitionIndex(partition))));
+        return request;
+    }
+
+    static AlterShareGroupOffsetsRequestData alterShareOffset(String group, Topic topic, int partition, long offset) {
+        var request = new AlterShareGroupOffsetsRequestData().setGroupId(group);
+        request.topics()
+                .add(new AlterShareGroupOffsetsRequestTopic()
+                        .setTopicName(topic.name())
+                        .setPartitions(List.of(new AlterShareGroupOffsetsRequestPartition()
+                                .setPartitionIndex(partition)
+                                .setStartOffset(offset))));
         return request;
     }
 

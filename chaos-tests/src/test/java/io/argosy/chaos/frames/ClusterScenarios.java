@@ -83,6 +83,7 @@ final class ClusterScenarios {
                 ApiKeys.END_TXN,
                 ApiKeys.CONSUMER_GROUP_HEARTBEAT,
                 ApiKeys.SHARE_FETCH,
+                ApiKeys.STREAMS_GROUP_HEARTBEAT,
                 ApiKeys.CREATE_ACLS)) {
             s.observe("offers " + api.name(), advertised.find(api.id) != null);
         }
@@ -90,7 +91,7 @@ final class ClusterScenarios {
 
     static void features(Scenario s) {
         var versions = (ApiVersionsResponseData) s.call(apiVersions());
-        for (String name : List.of("metadata.version", "transaction.version")) {
+        for (String name : List.of("metadata.version", "transaction.version", "share.version")) {
             short level = versions.finalizedFeatures().find(name).maxVersionLevel();
             var supported = versions.supportedFeatures().find(name);
             s.observe(name, level);

@@ -33,6 +33,7 @@ public final class FrameSuite {
             "fetch", FetchScenarios.class,
             "group", GroupScenarios.class,
             "consumerProtocol", ConsumerProtocolScenarios.class,
+            "share", ShareScenarios.class,
             "transaction", TransactionScenarios.class,
             "offset", OffsetScenarios.class);
 
@@ -44,6 +45,7 @@ public final class FrameSuite {
             "transactionAdmin", TransactionAdminScenarios.class,
             "groupAdmin", GroupAdminScenarios.class,
             "consumerProtocolAdmin", ConsumerProtocolAdminScenarios.class,
+            "shareAdmin", ShareAdminScenarios.class,
             "clusterAdmin", ClusterAdminScenarios.class,
             "sasl", SaslScenarios.class,
             "permission", PermissionScenarios.class);
@@ -82,6 +84,7 @@ public final class FrameSuite {
             startup.awaitSuccess(committed(startup.group(), startup.topic()));
             startup.awaitSuccess(initProducerId());
             startup.awaitSuccess(findCoordinator("startup").setKeyType((byte) 1));
+            new ShareMember(startup, startup.topic()).start();
         }
         List<String> lines = new ArrayList<>(run(OPEN_SUBJECTS, name -> new Scenario(name, port, false, topicDeleter)));
         int securedPort = accessControl.call();

@@ -22,8 +22,15 @@ import org.jspecify.annotations.Nullable;
 final class ResponseFormatter {
 
     /** Links of Kafka's collections, free text, and leader epochs, which have their own scenario. */
-    private static final Set<String> IGNORED_FIELDS =
-            Set.of("next", "prev", "errorMessage", "batchIndexErrorMessage", "documentation", "logDir", "leaderEpoch");
+    private static final Set<String> IGNORED_FIELDS = Set.of(
+            "next",
+            "prev",
+            "errorMessage",
+            "acknowledgeErrorMessage",
+            "batchIndexErrorMessage",
+            "documentation",
+            "logDir",
+            "leaderEpoch");
 
     private static final Set<String> NODE_FIELDS =
             Set.of("nodeId", "brokerId", "leaderId", "controllerId", "replicaNodes", "isrNodes", "resourceName");
@@ -77,6 +84,9 @@ final class ResponseFormatter {
                     if (value == null && field.getName().equals("abortedTransactions")) {
                         value = List.of(); // Kafka uses both for "none".
                     }
+                    if (field.getName().equals("currentLeader") && format(value).equals("{leaderId=-1}")) {
+                        continue; // In the responses of a share session, Kafka also uses 0 for "none".
+                    }
                     if (!Objects.deepEquals(value, field.get(defaults)) || Objects.equals(value, 0L)) {
                         String name = field.getName().replace("partitionErrorCode", "errorCode");
                         fields.add(name + '=' + formatField(name, value));
@@ -95,7 +105,8 @@ final class ResponseFormatter {
             return text.replaceAll("(?<![-\\d])" + nodeId + "\\b", "NODE");
         }
         return switch (name) {
-            case "errorCode" -> Errors.forCode(Short.parseShort(text)).name();
+            case "errorCode", "acknowledgeErrorCode" ->
+                Errors.forCode(Short.parseShort(text)).name();
             case "partitionSize",
                     "totalBytes",
                     "usableBytes",

@@ -81,7 +81,8 @@ record ConfigAdminHandler(AdminExchange exchange) {
 
     private CompletableFuture<GroupCopies> describeGroup(String name, TopicLookup topics) {
         ResourceNames.groupNameError(name).ifPresent(problem -> {
-            throw new AdminRejection(KafkaError.INVALID_GROUP_ID, problem);
+            throw new AdminRejection(
+                    name.isEmpty() ? KafkaError.INVALID_REQUEST : KafkaError.INVALID_GROUP_ID, problem);
         });
         return GroupCopies.describe(exchange, topics.cluster, name);
     }

@@ -394,9 +394,13 @@ record GroupAdminHandler(AdminExchange exchange) {
 
     private CompletableFuture<OffsetDelete.Response> deleteOffsets(OffsetDelete.Request request, FoundGroup found) {
         GroupGeneration group = found.generation();
+        if (found.shareGroup().isPresent()) {
+            throw new AdminRejection(
+                    KafkaError.GROUP_ID_NOT_FOUND,
+                    request.groupId() + " is a share group; delete its offsets with kafka-share-groups.sh");
+        }
         // The subscriptions of other kinds of members are opaque.
-        if (found.hasShareMembers()
-                || (!group.members().isEmpty() && !group.protocolType().equals("consumer"))) {
+        if (!group.members().isEmpty() && !group.protocolType().equals("consumer")) {
             throw hasMembers(request.groupId());
         }
         Set<String> subscribed = group.members().stream()

@@ -145,13 +145,14 @@ final class GroupDescriptions {
                     member.topics(),
                     assignmentOf(member.assignment())));
         }
+        int epoch = Math.max(1, group.epoch()); // The coordinator forgets it with the last member.
         return new ShareGroupDescribe.Group(
                 KafkaError.NONE,
                 null,
                 name,
                 shareStateOf(found.orElseThrow()),
-                group.epoch(),
-                group.epoch(),
+                epoch,
+                epoch,
                 "simple",
                 members,
                 operations);

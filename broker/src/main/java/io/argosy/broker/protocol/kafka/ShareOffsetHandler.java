@@ -272,6 +272,10 @@ record ShareOffsetHandler(AdminExchange exchange) {
                         group -> {
                             exchange.access.requireManage(
                                     exchange.call, Action.KAFKA_DELETE, Resource.GROUP, group, "deleting offsets");
+                            if (group.isEmpty()) {
+                                throw new AdminRejection(
+                                        KafkaError.INVALID_GROUP_ID, "the share group must not be blank");
+                            }
                             return lookUp(group)
                                     .thenCompose(found -> delete(request, GroupAdminHandler.require(group, found)));
                         },
