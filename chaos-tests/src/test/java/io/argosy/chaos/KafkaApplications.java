@@ -25,8 +25,11 @@ final class KafkaApplications {
     /** Has the messages "first" and "second", which another client has sent. */
     static final String FOREIGN_TOPIC = "foreign";
 
-    /** These let the broker create their topic. The others need two partitions. */
+    /** These let the broker create their topic. Most others need two partitions. */
     private static final Set<String> AUTO_CREATING = Set.of("defaults", "sarama", "spring");
+
+    /** These need three partitions, and permission to administer their share group. */
+    private static final List<String> WITH_SHARE_GROUPS = List.of("share-spring", "share-tools");
 
     /** These read the variable {@code GROUP_PROTOCOL}. */
     private static final Set<String> WITH_BOTH_PROTOCOLS =
@@ -52,7 +55,15 @@ final class KafkaApplications {
                         "defaults",
                         "spring",
                         "tools")
-                .filter(name -> name.matches(System.getProperty("argosy.scenarios", ".*")));
+                .filter(KafkaApplications::isSelected);
+    }
+
+    static Stream<String> namesWithShareGroups() {
+        return WITH_SHARE_GROUPS.stream().filter(KafkaApplications::isSelected);
+    }
+
+    private static boolean isSelected(String name) {
+        return name.matches(System.getProperty("argosy.scenarios", ".*"));
     }
 
     static Stream<String> namesWithBothProtocols() {
@@ -69,6 +80,8 @@ final class KafkaApplications {
             case "defaults" -> KafkaPrograms.java(KafkaPrograms.NEWEST_JAVA_CLIENT, "java/Defaults.java", "Defaults");
             case "spring" -> KafkaPrograms.java(name, "spring/Shop.java", "shop.Shop");
             case "tools" -> KafkaPrograms.tools("tools.sh");
+            case "share-spring" -> KafkaPrograms.java("spring", "spring/Workshop.java", "workshop.Workshop");
+            case "share-tools" -> KafkaPrograms.tools("share-tools.sh");
             default -> KafkaPrograms.java(name, "java/Application.java", "Application");
         };
     }
@@ -102,7 +115,7 @@ final class KafkaApplications {
         program.command().addAll(List.of(bootstrapServers, topic));
         program.environment().put("GROUP_PROTOCOL", protocol);
         if (!AUTO_CREATING.contains(name)) {
-            KafkaTopics.create(bootstrapServers, topic, 2);
+            KafkaTopics.create(bootstrapServers, topic, WITH_SHARE_GROUPS.contains(name) ? 3 : 2);
         }
         List<String> lines = new ArrayList<>();
         Process process = program.start();

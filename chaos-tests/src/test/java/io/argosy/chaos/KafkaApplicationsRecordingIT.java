@@ -24,7 +24,7 @@ class KafkaApplicationsRecordingIT {
     }
 
     @ParameterizedTest
-    @MethodSource("io.argosy.chaos.KafkaApplications#names")
+    @MethodSource({"io.argosy.chaos.KafkaApplications#names", "io.argosy.chaos.KafkaApplications#namesWithShareGroups"})
     void recordedObservationsMatchRealKafka(String application, @TempDir Path directory) throws Exception {
         KafkaApplications.RECORDING.assertKafkaMatches(
                 KafkaApplications.run(application, "kafka", kafka.bootstrapServers(), directory), application::equals);

@@ -5,9 +5,7 @@ import static io.argosy.chaos.KafkaOutageWorkload.TOPIC;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.argosy.embedded.PortBlockReservation;
 import io.argosy.embedded.topology.Topology;
 import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
@@ -52,9 +50,7 @@ final class KafkaOutagesIT {
         KILL
     }
 
-    private final Topology topology = Topology.ofReplicas(REPLICAS, REPLICAS, REPLICAS)
-            .withSetting("client.kafkaLocalAdmin", "true")
-            .withSetting("topic.groups", "all");
+    private final Topology topology = Topology.ofReplicas(REPLICAS, REPLICAS, REPLICAS);
 
     @AutoClose("shutdownNow")
     private final ScheduledExecutorService lineSender = Executors.newSingleThreadScheduledExecutor();
@@ -64,33 +60,18 @@ final class KafkaOutagesIT {
 
     @Test
     void nothingIsSkippedNoOutputRepeatsAndHealthyPartitionsContinue() throws Exception {
-        TestCluster.assumeSupported();
         // Skips the test before it starts a cluster, if the clients are not installed.
         var unused = KafkaPrograms.python("member.py");
-        try (PortBlockReservation ports = topology.reservePorts();
-                var runner = new ProcessRunner(
-                        topology,
-                        TestCluster.homePath(),
-                        directory.resolve("cluster"),
-                        ports.ports().namesrv(),
-                        TestCluster.withTestDefaults(Map.of()))) {
-            runner.createGroups();
-            String servers = runner.kafkaBootstrapServers();
-            awaitAllBrokers(servers);
+        try (var cluster = new KafkaBrokerGroups(topology, directory, Map.of())) {
+            cluster.start();
+            String servers = cluster.runner.kafkaBootstrapServers();
             try (var words = new WordCountWorkload(servers, 3, directory.resolve("streams"));
                     var orders = new KafkaOutageWorkload(servers, InstantSource.system())) {
                 words.awaitExactCounts();
                 orders.awaitProgress();
-                new Scenario(runner, words, orders).run();
+                new Scenario(cluster.runner, words, orders).run();
                 orders.finish();
             }
-        }
-    }
-
-    private static void awaitAllBrokers(String servers) {
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers))) {
-            await().untilAsserted(() ->
-                    assertThat(admin.describeCluster().nodes().get()).hasSize(3 * REPLICAS));
         }
     }
 

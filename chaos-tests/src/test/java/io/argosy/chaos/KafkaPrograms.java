@@ -22,7 +22,16 @@ final class KafkaPrograms {
     private KafkaPrograms() {}
 
     static ProcessBuilder java(String client, String source, String mainClass) throws IOException {
-        String libraries = joinEntries(installed("kafka-" + client).resolve("lib"));
+        return java(client, joinEntries(installed("kafka-" + client).resolve("lib")), source, mainClass);
+    }
+
+    /** Uses the client of the version {@link ApacheKafka#VERSION}. */
+    static ProcessBuilder javaOfBroker(String source, String mainClass) throws IOException {
+        return java("broker", joinEntries(ApacheKafka.libraries()), source, mainClass);
+    }
+
+    private static ProcessBuilder java(String client, String libraries, String source, String mainClass)
+            throws IOException {
         Path classes = Files.createDirectories(TestCluster.workPath("kafka-classes", client));
         RemotingClientProcess.compile(List.of(SOURCES.resolve(source)), libraries, classes);
         return withJava(new ProcessBuilder(JAVA_PROGRAMS + "/java", mainClass), classes + ":" + libraries);
