@@ -32,6 +32,7 @@ import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
@@ -42,6 +43,7 @@ import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.assertj.core.api.AbstractThrowableAssert;
@@ -371,6 +373,11 @@ final class ShareGroupsTest extends GrowingCluster {
                 var committing = new KafkaConsumer<>(
                         settings("group.id", "taken"), new StringDeserializer(), new StringDeserializer())) {
             awaitAssignment(sharing, "taken", 3);
+            // No share session has this topic, so only the coordinator can know of the conflict.
+            create("unfetched");
+            var offsets = Map.of(new TopicPartition("unfetched", 0), new OffsetAndMetadata(0));
+            assertThatThrownBy(admin.alterConsumerGroupOffsets("taken", offsets).all()::get)
+                    .hasCauseInstanceOf(UnknownMemberIdException.class);
             committing.subscribe(List.of("taken"));
             assertThatThrownBy(() -> committing.poll(Duration.ofSeconds(30)))
                     .hasMessageContaining("supported protocols");

@@ -7,6 +7,7 @@ import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.GroupCompletion;
 import io.argosy.broker.api.GroupCoordinatorApi.Membership;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.leader.cluster.BrokerGroupCluster;
 import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
@@ -98,6 +99,9 @@ record OffsetRequests(ActiveGroups active, LocalOffsetService local) {
     /** Throws unless the caller may commit, and returns the name under which it is listed if it is a member. */
     private Optional<String> admitCommitter(
             Caller caller, Membership claimed, KafkaGroup<?> group, Set<PartitionName> queues, boolean transactional) {
+        if (active.shareMembers.hasMembers(group.name)) {
+            throw group.error(Reason.UNKNOWN_MEMBER, "has share consumers, which commit no offsets: stop them first");
+        }
         active.checkUndoneMember(caller, claimed, group);
         KafkaGroup.Session session =
                 group.admitCommit(claimed, queues, transactional).orElse(null);
