@@ -41,11 +41,6 @@ final class ShareExchange implements Completion<ShareSessionApi.Result>, ShareSe
         static final Limits NO_RECORDS = new Limits(0, 0, Duration.ZERO, false);
     }
 
-    private static final ShareRejection NOT_LEADER =
-            new ShareRejection(KafkaError.NOT_LEADER_OR_FOLLOWER, "another replica leads this partition");
-    private static final ShareRejection UNKNOWN_TOPIC =
-            new ShareRejection(KafkaError.UNKNOWN_TOPIC_ID, "there is no topic with this ID");
-
     /** The part of the response for one partition. */
     private static final class Partition {
         final int index;
@@ -178,20 +173,28 @@ final class ShareExchange implements Completion<ShareSessionApi.Result>, ShareSe
     private void findQueues(UUID topicId, Collection<Partition> partitions) {
         String name = metadata.topicName(topicId).filter(call::maySee).orElse(null);
         if (name == null) {
-            partitions.forEach(partition -> partition.fail(UNKNOWN_TOPIC));
+            partitions.forEach(partition -> partition.fail(unknownTopic()));
             return;
         }
         Optional<BrokerError> error = metadata.ensurePinned(call.context(), name);
         LocalPartitions local = metadata.localPartitions(name);
         for (Partition partition : partitions) {
             if (local.isElsewhere(partition.index)) {
-                partition.fail(NOT_LEADER);
+                partition.fail(otherLeader());
             } else if (error.isPresent()) {
                 partition.fail(toRejection(error.get(), KafkaError.KAFKA_STORAGE_ERROR));
             } else {
                 partition.queue = new QueueName(name, local.queueIdOf(partition.index));
             }
         }
+    }
+
+    private static ShareRejection otherLeader() {
+        return new ShareRejection(KafkaError.NOT_LEADER_OR_FOLLOWER, "another replica leads this partition");
+    }
+
+    private static ShareRejection unknownTopic() {
+        return new ShareRejection(KafkaError.UNKNOWN_TOPIC_ID, "there is no topic with this ID");
     }
 
     /** Uses only the errors that the Java client expects. */
@@ -240,7 +243,7 @@ final class ShareExchange implements Completion<ShareSessionApi.Result>, ShareSe
                 boolean isGone = metadata.topicName(topicId).isEmpty();
                 for (Partition partition : partitions.values()) {
                     if (isGone) {
-                        partition.fail(UNKNOWN_TOPIC);
+                        partition.fail(unknownTopic());
                     } else if (partition.queue != null) {
                         setResult(partition, partition.queue, result, records);
                     }
@@ -276,7 +279,7 @@ final class ShareExchange implements Completion<ShareSessionApi.Result>, ShareSe
 
     @Override
     public void notLeader() {
-        failAll(NOT_LEADER);
+        failAll(otherLeader());
     }
 
     private void failAll(ShareRejection error) {
