@@ -7,10 +7,12 @@ import java.util.List;
 /**
  * The source of a topic's queues. Each part of the copy stores the whole layout.
  *
+ * @param topic the name in RocketMQ. A topic that {@code topic undelete --as} has renamed is no copy any more.
  * @param beginMillis when the copy was begun
  * @param abandoned whether the copy is being deleted, so that no cut-over may use it
  */
-record CopyLayout(String nameServers, String cluster, long beginMillis, boolean abandoned, List<Part> parts) {
+record CopyLayout(
+        String nameServers, String cluster, String topic, long beginMillis, boolean abandoned, List<Part> parts) {
 
     static final String KEY = "layout";
 
@@ -19,7 +21,7 @@ record CopyLayout(String nameServers, String cluster, long beginMillis, boolean 
     }
 
     CopyLayout asAbandoned() {
-        return new CopyLayout(nameServers, cluster, beginMillis, true, parts);
+        return new CopyLayout(nameServers, cluster, topic, beginMillis, true, parts);
     }
 
     List<Segment> segments() {

@@ -26,6 +26,7 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                 .orElseGet(() -> new CopyLayout(
                         nameServers,
                         migration.source().name(),
+                        topic,
                         migration.clock().millis(),
                         /* abandoned= */ false,
                         partsOf(topic, source.segmentsOf(topic), brokerGroups, existing)));
@@ -64,6 +65,9 @@ record CopyStarter(Migration migration, BrokerMapping mapping, String nameServer
                 .findFirst();
         if (layout.abandoned()) {
             return Optional.of("remains from an abandoned copy");
+        }
+        if (!layout.topic().equals(part.name())) {
+            return Optional.of("has the messages of RocketMQ's topic " + layout.topic());
         }
         if (wanted.isEmpty()) {
             return Optional.of("would get no queue of RocketMQ");

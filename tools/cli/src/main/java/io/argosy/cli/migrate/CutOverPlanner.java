@@ -168,9 +168,10 @@ record CutOverPlanner(Migration migration) {
                         + " must still be copied, which would take too long; let"
                         + " 'argosy migrate rocketmq follow' catch up first");
         Workers.forEach(queues, queue -> {
-            long end = Objects.requireNonNull(bounds.get(queue.origin())).end();
-            proof.requireFifoQueueDrained(queue, offsets, end);
-            requireRetention(queue, record.groups(), offsets, end);
+            SourceBroker.Bounds source = Objects.requireNonNull(bounds.get(queue.origin()));
+            CommandFailure.rejectIfPresent(queue.mismatchWith(source));
+            proof.requireFifoQueueDrained(queue, offsets, source.end());
+            requireRetention(queue, record.groups(), offsets, source.end());
         });
         return new Plan(stored, copies, offsets, remaining);
     }

@@ -64,7 +64,7 @@ final class Follower {
             round = copyUpTo(limits);
         }
         round.requireNoFailure();
-        List<String> changes = SourceTopics.of(migration.source()).queueChangesSince(activeCopies());
+        List<String> changes = migration.mismatchesOf(activeCopies());
         CommandFailure.rejectIfPresent(!changes.isEmpty(), String.join("\n", changes));
     }
 

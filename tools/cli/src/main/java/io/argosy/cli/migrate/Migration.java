@@ -6,6 +6,7 @@ import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceCluster;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -51,6 +52,19 @@ record Migration(
 
     SourceBroker.Bounds boundsOf(QueueCopy queue) {
         return broker(queue.origin().broker()).bounds(queue.origin().queue());
+    }
+
+    /** Returns a sentence for each change that keeps unopened copies from being cut over: other queues, or missing offsets. */
+    List<String> mismatchesOf(List<TopicCopy> copies) {
+        SourceTopics topics = SourceTopics.of(source);
+        List<String> mismatches = new ArrayList<>();
+        List<QueueCopy> queues = new ArrayList<>();
+        for (TopicCopy copy : copies) {
+            topics.queueChangeSince(copy).ifPresentOrElse(mismatches::add, () -> queues.addAll(copy.queues()));
+        }
+        Workers.map(queues, queue -> queue.mismatchWith(boundsOf(queue)))
+                .forEach(mismatch -> mismatch.ifPresent(mismatches::add));
+        return mismatches;
     }
 
     /** Returns the number of messages that RocketMQ has, and the copies lack. */

@@ -47,7 +47,7 @@ final class MigrationState {
         CopyLayout layout = null;
         for (TargetTopic part : partsOf(topic)) {
             Optional<CopyLayout> stored = part.read(CopyLayout.KEY, CopyLayout.class);
-            if (stored.isPresent()) {
+            if (stored.isPresent() && stored.get().topic().equals(topic)) {
                 byGroup.put(part.brokerGroup(), part);
                 layout = layout == null || stored.get().abandoned() ? stored.get() : layout;
             }

@@ -18,9 +18,11 @@ import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -196,13 +198,30 @@ final class PendingImport {
         }
 
         private List<PendingItem> missingItems() {
-            return scan.items().stream()
-                    // The broker group of a deleted topic is unknown. Only retries do not depend on it.
-                    .filter(item -> item.kind() == PendingItem.Kind.RETRY || !isDeleted(item.topic()))
-                    .filter(item -> item.sortKey()
-                                    .compareTo(cursorOf(destinationOf(item)).lastKey())
-                            > 0)
-                    .toList();
+            List<PendingItem> missing = new ArrayList<>();
+            Set<Destination> deleted = new LinkedHashSet<>();
+            for (PendingItem item : scan.items()) {
+                // The broker group of a deleted topic is unknown. Only retries do not depend on it.
+                if (item.kind() != PendingItem.Kind.RETRY && isDeleted(item.topic())) {
+                    continue;
+                }
+                Destination destination = destinationOf(item);
+                String lastKey = cursorOf(destination).lastKey();
+                // A finished cut-over has stored every cursor, so this one was deleted with its topic.
+                if (lastKey.isEmpty()
+                        && record.phase() == Phase.DONE
+                        && ResourceNames.isInternalTopic(destination.topic)) {
+                    deleted.add(destination);
+                } else if (item.sortKey().compareTo(lastKey) > 0) {
+                    missing.add(item);
+                }
+            }
+            deleted.forEach(destination -> migration
+                    .notes()
+                    .accept("warning: topic " + destination.topic + " in broker group " + destination.brokerGroup
+                            + " was deleted after the cut-over, so its messages from broker " + broker
+                            + " are neither checked nor imported again"));
+            return missing;
         }
 
         private boolean isDeleted(String topic) {

@@ -143,7 +143,7 @@ public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String
         return copies.stream().flatMap(copy -> queueChangeSince(copy).stream()).toList();
     }
 
-    private Optional<String> queueChangeSince(TopicCopy copy) {
+    Optional<String> queueChangeSince(TopicCopy copy) {
         Map<String, Integer> copied = new TreeMap<>();
         copy.layout().segments().forEach(segment -> copied.put(segment.broker(), segment.queueCount()));
         Map<String, Integer> found = new TreeMap<>();

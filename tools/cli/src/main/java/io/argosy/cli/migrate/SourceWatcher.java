@@ -8,7 +8,7 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Warns of changes in RocketMQ that affect the cut-over of some copies: changed queues, and consumer offsets that fall. */
+/** Warns of changes in RocketMQ that affect the cut-over of some copies: changed queues, missing offsets, and consumer offsets that fall. */
 final class SourceWatcher {
 
     private static final long INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -32,7 +32,7 @@ final class SourceWatcher {
         Set<String> problems = new TreeSet<>();
         CopyRound.failureOf(() -> {
                     List<TopicCopy> watched = copies.get();
-                    problems.addAll(SourceTopics.of(migration.source()).queueChangesSince(watched));
+                    problems.addAll(migration.mismatchesOf(watched));
                     checkOffsets(watched.stream().map(TopicCopy::name).collect(Collectors.toSet()));
                 })
                 .ifPresent(failure -> problems.add(failure.getMessage()));

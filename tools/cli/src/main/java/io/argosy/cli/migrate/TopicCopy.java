@@ -36,6 +36,10 @@ record TopicCopy(String name, CopyLayout layout, List<TargetTopic> parts) {
 
     /** Returns the remedy for a copy that cannot be cut over. */
     String restartAdvice() {
+        return restartAdvice(name);
+    }
+
+    static String restartAdvice(String name) {
         return "run 'argosy migrate rocketmq abandon " + ShellQuoting.quoteLastArgument(name) + "', and copy it again";
     }
 

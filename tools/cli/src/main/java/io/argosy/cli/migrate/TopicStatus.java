@@ -42,8 +42,8 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
     /** Measures the speed of the topics that are behind, over the interval. */
     static List<TopicStatus> measure(
             Migration migration, MigrationState first, List<String> topics, Duration interval) {
-        SourceTopics.of(migration.source())
-                .queueChangesSince(first.copiesOf(topics))
+        migration
+                .mismatchesOf(first.copiesOf(topics))
                 .forEach(change -> migration.notes().accept("warning: " + change));
         long startNanos = System.nanoTime();
         List<QueueCopy> queues = TopicCopy.queuesOf(first.copiesOf(topics));

@@ -34,7 +34,7 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
         SourceTopics source = SourceTopics.of(migration.source());
         List<TopicCopy> unswitched =
                 copies.stream().filter(copy -> !state.isSwitched(copy.name())).toList();
-        results.add(new Verification(0, 0, source.queueChangesSince(unswitched)));
+        results.add(new Verification(0, 0, migration.mismatchesOf(unswitched)));
         results.add(new Verification(0, 0, problemsOfSwitchedTopics(source, state, copies)));
         return new Verification(
                 results.stream().mapToLong(Verification::comparedCount).sum(),

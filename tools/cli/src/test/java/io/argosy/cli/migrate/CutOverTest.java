@@ -358,7 +358,10 @@ final class CutOverTest extends MigrationFixture {
     @Test
     void truncatedCopyFailsTheProofAndNoCopyGrows() {
         followATopicWithPendingMessages();
-        site.run("topic truncate --yes --before 1 --broker-group g2", topic).assertSucceeded();
+        before(
+                "seal",
+                () -> site.run("topic truncate --yes --before 1 --broker-group g2", topic)
+                        .assertSucceeded());
         assertThatThrownBy(this::cutOver)
                 .hasMessageContainingAll("has the offsets 0 to 4, but its copy has 1 to 4", "is unsealed");
         assertSourceIsOpen();
@@ -462,6 +465,28 @@ final class CutOverTest extends MigrationFixture {
         assertThat(verify().problems())
                 .hasSize(hasTheRecord ? 2 : 1)
                 .anyMatch(problem -> problem.contains(topic + " is not sealed"));
+    }
+
+    @Test
+    void topicThatIsRestoredUnderAnotherNameIsNoCopy() {
+        String other = "z-" + topic;
+        String renamed = topic + "-old";
+        a().create(topic, 1).create(other, 1).commit(group, topic, 0, 0);
+        a().commit(group, other, 0, 0);
+        a().send(topic, 0, 2);
+        a().send(other, 0, 1);
+        follow();
+        cutOver();
+
+        site.run("topic delete --yes", topic).assertSucceeded();
+        site.run("topic undelete --as", renamed, topic).assertSucceeded();
+
+        assertThat(target.state().copiesOf(List.of()))
+                .extracting(TopicCopy::name)
+                .contains(other)
+                .doesNotContain(renamed);
+        topic = other;
+        assertThat(verify()).isEqualTo(new Verification(1, 0, List.of()));
     }
 
     @Test

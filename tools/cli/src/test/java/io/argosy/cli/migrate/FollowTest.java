@@ -221,6 +221,29 @@ final class FollowTest extends MigrationFixture {
         assertThat(verify()).isEqualTo(new Verification(2, 0, List.of()));
     }
 
+    @ParameterizedTest
+    @CsvSource({"true,0 to 1,0 to 3", "false,0 to 3,2 to 3"})
+    void recreatedSourceOrTruncatedCopyIsReportedBeforeTheSeal(boolean isRecreated, String original, String copy) {
+        a().create(topic, 1).send(topic, 0, 3);
+        follow();
+        if (isRecreated) {
+            a().queue(topic, 0).records.clear();
+            a().queue(topic, 0).end = 0;
+            a().send(topic, 0, message -> message.id("other"));
+        } else {
+            site.run("topic truncate --yes --before 2", topic).assertSucceeded();
+        }
+        String problem = "has the offsets " + original + ", but its copy has " + copy;
+
+        assertThatThrownBy(this::follow).hasMessageContainingAll(problem, "rocketmq abandon " + topic);
+        assertThat(verify().problems()).anyMatch(text -> text.contains(problem));
+        notes.clear();
+        assertThat(status().state()).isEqualTo("copying");
+        assertThat(notes).singleElement().asString().contains(problem);
+        assertThatThrownBy(this::cutOver).hasMessageContaining(problem);
+        assertThat(a().writeCount).hasValue(0);
+    }
+
     @Test
     void runningFollowerWarnsOfAnAddedQueueAndOfAFallenOffset() {
         a().create(topic, 1).send(topic, 0, 3);

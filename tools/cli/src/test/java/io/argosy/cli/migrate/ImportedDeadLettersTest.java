@@ -67,6 +67,25 @@ final class ImportedDeadLettersTest extends MigrationFixture {
     }
 
     @Test
+    void deletedDeadLettersAndRetriesAreNotImportedAgain() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        addPending(Kind.DEAD_LETTER, topic, "dead");
+        addPending(Kind.RETRY, topic, "retried");
+        follow();
+        cutOver();
+        List<String> deleted = List.of(SystemTopics.deadLetterTopic(group), SystemTopics.retryTopic(group));
+
+        site.run("topic delete --yes", deleted.get(0)).assertSucceeded();
+        site.run("group delete --yes", group).assertSucceeded();
+
+        assertThat(verify().problems()).isEmpty();
+        assertThat(deleted)
+                .allSatisfy(name -> assertThat(notes).anyMatch(note -> note.startsWith("warning: topic " + name)));
+        cutOver();
+        assertThat(target.describe(deleted)).isEmpty();
+    }
+
+    @Test
     void deadLetterOfAFifoTopicReturnsToItsMessageGroup() {
         a().createFifo(topic, 4).commit(group, topic, 0, 0);
         List<String> keys = List.of("ann", "bob", "cid", "dan");

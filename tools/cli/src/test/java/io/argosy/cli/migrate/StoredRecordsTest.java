@@ -23,13 +23,13 @@ final class StoredRecordsTest {
     @Test
     void layoutIsRead() throws IOException {
         String stored = """
-                {"nameServers":"ns:9876","cluster":"old","beginMillis":7,"abandoned":true,
+                {"nameServers":"ns:9876","cluster":"old","topic":"orders","beginMillis":7,"abandoned":true,
                  "parts":[{"brokerGroup":"g1","segments":[{"broker":"a","queueCount":4}]}]}
                 """;
 
         assertThat(decode(stored, CopyLayout.class))
                 .isEqualTo(new CopyLayout(
-                        "ns:9876", "old", 7, true, List.of(new Part("g1", List.of(new Segment("a", 4))))));
+                        "ns:9876", "old", "orders", 7, true, List.of(new Part("g1", List.of(new Segment("a", 4))))));
     }
 
     @Test
