@@ -63,18 +63,18 @@ final class ConsumeModeTracker {
         replicator.put(user, kafkaMetadataKey(group), kafka ? 1 : 0);
     }
 
-    boolean isShareGroup(String group) {
-        return replicator.get(shareMetadataKey(group)) != 0;
+    /** The record holds the consumer group's ID, so it applies again after an undelete, but not to a new group of that name. */
+    boolean isShareGroup(String group, int groupId) {
+        return groupId != 0 && replicator.get(shareMetadataKey(group)) == groupId;
     }
 
-    void setShareGroup(String user, String group, boolean isShareGroup) {
-        replicator.put(user, shareMetadataKey(group), isShareGroup ? 1 : 0);
+    void setShareGroup(String user, String group, int groupId, boolean isShareGroup) {
+        replicator.put(user, shareMetadataKey(group), isShareGroup ? groupId : 0);
     }
 
-    /** Deletes the consumer group's records. */
+    /** Deletes the consumer group's records, except that of a share group. */
     void removeGroup(String group) {
         replicator.remove(kafkaMetadataKey(group));
-        replicator.remove(shareMetadataKey(group));
         replicator.remove(broadcastModeMetadataKey(group));
         replicator.remove(connectedGroupMetadataKey(group));
     }

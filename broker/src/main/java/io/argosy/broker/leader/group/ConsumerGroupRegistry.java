@@ -313,11 +313,11 @@ public final class ConsumerGroupRegistry {
 
     /** Returns whether the last Kafka consumer that joined the consumer group here was a share consumer. */
     public boolean isShareGroup(String group) {
-        return consumeModes.isShareGroup(group);
+        return consumeModes.isShareGroup(group, groupTable.groupId(group));
     }
 
     public void setShareGroup(Caller caller, String group, boolean isShareGroup) {
-        consumeModes.setShareGroup(caller.identity().user(), group, isShareGroup);
+        consumeModes.setShareGroup(caller.identity().user(), group, groupTable.groupId(group), isShareGroup);
     }
 
     boolean isRecordedAsKafka(String group) {

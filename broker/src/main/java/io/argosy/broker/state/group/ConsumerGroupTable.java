@@ -1081,6 +1081,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return findGroup(group).map(known -> known.stored.createdMillis()).orElse(0L);
     }
 
+    /** Returns the ID, which survives a deletion and its undoing, and is never reused; 0 if there is no such group. */
+    public synchronized int groupId(String group) {
+        return findGroup(group).map(known -> known.stored.groupId()).orElse(0);
+    }
+
     public synchronized boolean exists(String group) {
         return groups.containsKey(group);
     }
