@@ -6,6 +6,8 @@ import static io.argosy.broker.state.message.ProtobufFieldCursor.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Timestamp;
 import com.google.protobuf.UnsafeByteOperations;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.records.RecordBatchBuilder;
@@ -17,6 +19,7 @@ import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,8 @@ public final class MessageToRecordConverter {
     private static final int TAG_FIELD = 1;
     private static final int KEYS_FIELD = 2;
     private static final int BODY_ENCODING_FIELD = 5;
+    private static final int BORN_TIMESTAMP_FIELD = 7;
+    private static final int BORN_HOST_FIELD = 8;
     private static final int MESSAGE_GROUP_FIELD = 17;
 
     private static final int ENCODING_GZIP = 2;
@@ -44,11 +49,17 @@ public final class MessageToRecordConverter {
 
     private static final ByteBuffer TAG_HEADER = ByteBuffer.wrap("argosy.tag".getBytes(UTF_8));
     private static final ByteBuffer NULL_PROPERTY = ByteBuffer.wrap(RecordAttributes.NULL_PROPERTY.getBytes(UTF_8));
+    private static final ByteBuffer KAFKA_BORN_HOST = ByteBuffer.wrap(KafkaAttributes.BORN_HOST.getBytes(UTF_8));
 
     private MessageToRecordConverter() {}
 
-    /** Converts up to {@code count} messages from position {@code first} on: as many as fit, but at least one. */
-    public static RecordBatchBuilder convert(PublishBatch batch, int first, int count, int bytesMax) {
+    /**
+     * Converts up to {@code count} messages from position {@code first} on: as many as fit, but at least one.
+     *
+     * @param storeMillis the batch's store time, if copies of Kafka records are to get their original timestamps instead
+     */
+    public static RecordBatchBuilder convert(
+            PublishBatch batch, int first, int count, int bytesMax, OptionalLong storeMillis) {
         ByteBuffer bytes = batch.encode();
         var records = new RecordBatchBuilder(bytes.remaining() / batch.count() * count, bytesMax);
         int position = batch.messagesPosition();
@@ -56,18 +67,33 @@ public final class MessageToRecordConverter {
         for (int i = 0; fits && i < first + count; i++) {
             if (i >= first) {
                 ByteBuffer message = bytes.slice(position, batch.messageLength(i));
-                fits = add(
-                        records,
-                        message,
-                        lastValueOf(message, SYSTEM_PROPERTIES_FIELD),
-                        lastValueOf(message, BODY_FIELD));
+                ByteBuffer system = lastValueOf(message, SYSTEM_PROPERTIES_FIELD);
+                if (storeMillis.isPresent()) {
+                    originalTimestampOf(system)
+                            .ifPresent(millis -> records.setTimestampDelta(millis - storeMillis.getAsLong()));
+                }
+                fits = add(records, message, system, lastValueOf(message, BODY_FIELD));
             }
             position += batch.messageLength(i);
         }
         return records;
     }
 
-    /** Like {@link #convert(PublishBatch, int, int, int)}, for a compact batch. */
+    /** A producer can claim any born host and time, so a time that no Kafka record can have is ignored. */
+    private static OptionalLong originalTimestampOf(ByteBuffer system) {
+        if (!lastValueOf(system, BORN_HOST_FIELD).equals(KAFKA_BORN_HOST)) {
+            return OptionalLong.empty();
+        }
+        try {
+            Timestamp born = Timestamp.parseFrom(lastValueOf(system, BORN_TIMESTAMP_FIELD));
+            long millis = Math.addExact(Math.multiplyExact(born.getSeconds(), 1000), born.getNanos() / 1_000_000);
+            return millis < 0 ? OptionalLong.empty() : OptionalLong.of(millis);
+        } catch (InvalidProtocolBufferException | ArithmeticException malformed) {
+            return OptionalLong.empty();
+        }
+    }
+
+    /** Like {@link #convert(PublishBatch, int, int, int, OptionalLong)}, for a compact batch, which holds no copies. */
     public static RecordBatchBuilder convert(CompactBatch batch, int first, int count, int bytesMax) {
         int averageBytes = (batch.metaBytes() + batch.bodiesBytes()) / batch.count() + RECORD_OVERHEAD_BYTES;
         var records = new RecordBatchBuilder(averageBytes * count, bytesMax);

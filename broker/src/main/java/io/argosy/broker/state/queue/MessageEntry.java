@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -396,18 +397,22 @@ public final class MessageEntry {
             ByteBuffer marker = RecordBatchBuilder.skipMarker(range.timestampMillis());
             return new FetchedRecordBatch(range.endOffset() - 1, range.endOffset(), marker);
         }
-        return toVisibleRecordBatch(range, bytesMax);
+        return toVisibleRecordBatch(range, bytesMax, OptionalLong.empty());
     }
 
-    /** Like {@link #toRecordBatch}, for a consumer group that leases; empty if it must skip the messages. */
+    /**
+     * Like {@link #toRecordBatch}, for a consumer group that leases; empty if it must skip the messages. Copies of Kafka records have
+     * their original timestamps, because such consumers do not search the index, which has the store time.
+     */
     public Optional<FetchedRecordBatch> toRecordBatchFor(String group, ConsecutiveMessageRange range, int bytesMax) {
         if (isLost() || !targetGroup().orElse(group).equals(group)) {
             return Optional.empty();
         }
-        return Optional.of(toVisibleRecordBatch(range, bytesMax));
+        return Optional.of(toVisibleRecordBatch(range, bytesMax, OptionalLong.of(range.timestampMillis())));
     }
 
-    private FetchedRecordBatch toVisibleRecordBatch(ConsecutiveMessageRange range, int bytesMax) {
+    private FetchedRecordBatch toVisibleRecordBatch(
+            ConsecutiveMessageRange range, int bytesMax, OptionalLong storeMillis) {
         int first = range.firstOrdinal() - firstOrdinal();
         if (format == Format.RECORDS) {
             RecordBatch batch = asRecords().batch();
@@ -416,7 +421,7 @@ public final class MessageEntry {
         }
         RecordBatchBuilder records = format == Format.COMPACT
                 ? MessageToRecordConverter.convert(asCompactBatch(), first, range.count(), bytesMax)
-                : MessageToRecordConverter.convert(asPublishBatch(), first, range.count(), bytesMax);
+                : MessageToRecordConverter.convert(asPublishBatch(), first, range.count(), bytesMax, storeMillis);
         return new FetchedRecordBatch(
                 range.baseOffset(), range.baseOffset() + records.count(), records.build(range.timestampMillis()));
     }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Builds an uncompressed record batch whose records all have the broker's store time. Not thread-safe. */
+/** Builds an uncompressed record batch whose records have the broker's store time, unless they are given another. Not thread-safe. */
 public final class RecordBatchBuilder {
     private static final int TRANSACTIONAL_CONTROL_FLAGS = 0x30;
     private static final int VARINT_BYTES_MAX = 5;
@@ -15,6 +15,10 @@ public final class RecordBatchBuilder {
 
     private ByteBuffer headers = ByteBuffer.allocate(0);
     private int headerCount;
+    private long timestampDelta;
+
+    private long timestampDeltaMax = Long.MIN_VALUE;
+    private boolean hasTimestampDeltas;
 
     /** @param bytesMax the maximum size of the batch, unless its first record is larger */
     public RecordBatchBuilder(int expectedRecordsBytes, int bytesMax) {
@@ -73,9 +77,15 @@ public final class RecordBatchBuilder {
         }
     }
 
-    /** Adds a record with the headers that were added since the last call, and returns false if it does not fit. */
+    /** Sets the difference between the next record's timestamp and the store time. */
+    public void setTimestampDelta(long millis) {
+        timestampDelta = millis;
+    }
+
+    /** Adds a record with the headers and the timestamp that were given since the last call, and returns false if it does not fit. */
     public boolean add(@Nullable ByteBuffer key, @Nullable ByteBuffer value) {
-        int length = Short.BYTES
+        int length = Byte.BYTES
+                + varintBytes(timestampDelta)
                 + varintBytes(count)
                 + stringBytes(key)
                 + stringBytes(value)
@@ -85,15 +95,19 @@ public final class RecordBatchBuilder {
         if (fits) {
             batch = withSpace(batch, VARINT_BYTES_MAX + length);
             putVarint(batch, length);
-            batch.putShort((short) 0); // The attributes and the timestamp delta.
+            batch.put((byte) 0); // The attributes.
+            putVarint(batch, timestampDelta);
             putVarint(batch, count++);
             putString(batch, key);
             putString(batch, value);
             putVarint(batch, headerCount);
             batch.put(headers.flip());
+            timestampDeltaMax = Math.max(timestampDeltaMax, timestampDelta);
+            hasTimestampDeltas |= timestampDelta != 0;
         }
         headers.clear();
         headerCount = 0;
+        timestampDelta = 0;
         return fits;
     }
 
@@ -119,7 +133,7 @@ public final class RecordBatchBuilder {
 
     /** Finishes the batch. As in a stored batch, the base offset and the leader epoch are not set. */
     public ByteBuffer build(long storeTimeMillis) {
-        return build(RecordBatch.LOG_APPEND_TIME_FLAG, storeTimeMillis, -1, (short) -1);
+        return build(hasTimestampDeltas ? 0 : RecordBatch.LOG_APPEND_TIME_FLAG, storeTimeMillis, -1, (short) -1);
     }
 
     private ByteBuffer build(int attributes, long timestampMillis, long producerId, short producerEpoch) {
@@ -129,7 +143,9 @@ public final class RecordBatchBuilder {
                 .putShort(RecordBatch.ATTRIBUTES_POSITION, (short) attributes)
                 .putInt(RecordBatch.LAST_OFFSET_DELTA_POSITION, count - 1)
                 .putLong(RecordBatch.BASE_TIMESTAMP_POSITION, timestampMillis)
-                .putLong(RecordBatch.MAX_TIMESTAMP_POSITION, timestampMillis)
+                .putLong(
+                        RecordBatch.MAX_TIMESTAMP_POSITION,
+                        timestampMillis + (hasTimestampDeltas ? timestampDeltaMax : 0))
                 .putLong(RecordBatch.PRODUCER_ID_POSITION, producerId)
                 .putShort(RecordBatch.PRODUCER_EPOCH_POSITION, producerEpoch)
                 .putInt(RecordBatch.BASE_SEQUENCE_POSITION, -1)
@@ -155,13 +171,13 @@ public final class RecordBatchBuilder {
         }
     }
 
-    /** Returns the size of a number that is not negative: 7 bits per byte, including one bit for the sign. */
-    private static int varintBytes(int value) {
-        return (Integer.SIZE - Integer.numberOfLeadingZeros(value)) / 7 + 1;
+    /** Returns the size of a number: 7 bits per byte, including one bit for the sign. */
+    private static int varintBytes(long value) {
+        return (Long.SIZE - Long.numberOfLeadingZeros(value < 0 ? ~value : value)) / 7 + 1;
     }
 
-    private static void putVarint(ByteBuffer target, int value) {
-        int zigzag = (value << 1) ^ (value >> 31);
+    private static void putVarint(ByteBuffer target, long value) {
+        long zigzag = (value << 1) ^ (value >> 63);
         for (; zigzag >>> 7 != 0; zigzag >>>= 7) {
             target.put((byte) (zigzag | 0x80));
         }
