@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.BrokerInternals;
 import io.argosy.embedded.topology.Topology;
+import io.argosy.raft.RaftConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,6 +67,13 @@ final class ShareGroupsTest extends GrowingCluster {
     @Override
     Topology withSettings(Topology topology) {
         return topology.withSetting("client.kafkaLocalAdmin", "true");
+    }
+
+    @Override
+    BrokerConfig.Raft raftConfig() {
+        BrokerConfig.Raft usual = super.raftConfig();
+        var small = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 64 << 20);
+        return new BrokerConfig.Raft(usual.timing(), usual.limits(), small);
     }
 
     @BeforeAll
@@ -150,7 +159,7 @@ final class ShareGroupsTest extends GrowingCluster {
         create("poison");
         set("poison", "share.auto.offset.reset", "earliest").get();
         set("poison", "share.delivery.count.limit", "2").get();
-        var poison = new ProducerRecord<>("poison", 1, "key", "poison");
+        var poison = new ProducerRecord<>("poison", 1, 1_234_567L, "key", "poison");
         poison.headers().add("trace", new byte[] {0, -1});
         for (int i = 0; i < 500; i++) {
             var unused = producer.send(i == 4 ? poison : new ProducerRecord<>("poison", i % 3, null, "job " + i));
@@ -170,6 +179,7 @@ final class ShareGroupsTest extends GrowingCluster {
             ConsumerRecord<String, String> redriven = pollRecords(consumer, 1).get(0);
             assertThat(redriven.key()).isEqualTo("key");
             assertThat(redriven.value()).isEqualTo("poison");
+            assertThat(redriven.timestamp()).isEqualTo(1_234_567L);
             assertThat(redriven.headers().lastHeader("trace").value()).containsExactly(0, -1);
         }
         set("bystander", "share.auto.offset.reset", "earliest").get();
@@ -221,6 +231,131 @@ final class ShareGroupsTest extends GrowingCluster {
             assertThat(poll(consumer, 2)).containsExactlyInAnyOrder("0 committed", "2 native");
             await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("mixed") == 0);
         }
+    }
+
+    @Test
+    @Order(1)
+    void openTransactionHoldsBackItsPartitionWhichStartsAtItsFirstRecord() throws Exception {
+        create("open");
+        send("open", "before", 0, 1);
+        try (var transactional = new KafkaProducer<>(
+                settings("transactional.id", "open"), new StringSerializer(), new StringSerializer())) {
+            transactional.initTransactions();
+            transactional.beginTransaction();
+            transactional.send(new ProducerRecord<>("open", 0, null, "pending")).get();
+            send("open", "behind", 0);
+            try (var consumer = subscribe("open", List.of("open"))) {
+                awaitAssignment(consumer, "open", 3);
+                send("open", "new", 0, 1);
+                assertThat(poll(consumer, 1)).containsExactly("1 new");
+
+                transactional.commitTransaction();
+
+                assertThat(poll(consumer, 3)).containsExactly("0 pending", "0 behind", "0 new");
+            }
+        }
+    }
+
+    @Test
+    @Order(1)
+    void releasedRecordThatCompactionHasReplacedIsNotRedelivered() throws Exception {
+        createTopic("compacted --queues 1 --cleanup-policy compact --max-compaction-lag 1s");
+        set("compacted", "share.auto.offset.reset", "earliest").get();
+        set("compacted", "share.record.lock.duration.ms", "600000").get();
+        producer.send(new ProducerRecord<>("compacted", "key", "replaced")).get();
+        try (var consumer = subscribe("compacted", List.of("compacted"), "share.acknowledgement.mode", "explicit");
+                var reader = new KafkaConsumer<>(settings(), new StringDeserializer(), new StringDeserializer())) {
+            ConsumerRecord<String, String> held = pollRecords(consumer, 1).get(0);
+            producer.send(new ProducerRecord<>("compacted", "key", "current")).get();
+            var partition = new TopicPartition("compacted", 0);
+            reader.assign(List.of(partition));
+            await().pollInSameThread().until(() -> {
+                reader.seek(partition, 0);
+                return reader.poll(Duration.ofSeconds(5)).records(partition).stream()
+                        .map(ConsumerRecord::value)
+                        .toList()
+                        .equals(List.of("current"));
+            });
+
+            consumer.acknowledge(held, AcknowledgeType.RELEASE);
+
+            assertThat(acceptAll(consumer, "compacted")).containsExactly(1L);
+        }
+    }
+
+    @Test
+    @Order(2)
+    void fullStorageDeadLettersAHeldRecordAndTheRetainedOnesAreDelivered() throws Exception {
+        createTopic("full --queues 1");
+        set("full", "share.auto.offset.reset", "earliest").get();
+        set("full", "share.record.lock.duration.ms", "600000").get();
+        send("full", "held", 0);
+        try (var consumer = subscribe("full", List.of("full"), "share.acknowledgement.mode", "explicit")) {
+            ConsumerRecord<String, String> held = pollRecords(consumer, 1).get(0);
+            for (int i = 0; i < 700; i++) {
+                send("full", "x".repeat(100_000), 0);
+            }
+            await().untilAsserted(() -> assertThat(run("dlq show full").out()).contains("expired", "held"));
+
+            consumer.acknowledge(held, AcknowledgeType.RELEASE);
+
+            assertThat(acceptAll(consumer, "full"))
+                    .doesNotHaveDuplicates()
+                    .doesNotContain(0L)
+                    .contains(700L);
+        }
+    }
+
+    /** Returns the offsets that the consumer gets until its share group has no lag. */
+    private List<Long> acceptAll(KafkaShareConsumer<String, String> consumer, String group) {
+        List<Long> offsets = new ArrayList<>();
+        await().pollInSameThread().until(() -> {
+            for (ConsumerRecord<String, String> record : consumer.poll(POLL)) {
+                offsets.add(record.offset());
+                consumer.acknowledge(record);
+            }
+            return lagOf(group) == 0;
+        });
+        return offsets;
+    }
+
+    @Test
+    @Order(1)
+    void expiredRecordIsDeadLetteredAndKeepsItsTimestampThere() throws Exception {
+        createTopic("stale --queues 1 --ttl 1ms");
+        set("stale", "share.auto.offset.reset", "earliest").get();
+        set("inspector", "share.auto.offset.reset", "earliest").get();
+        List<Long> timestamps = List.of(5_000L, 0L, 1_700_000_000_123L);
+        for (long timestamp : timestamps) {
+            var unused = producer.send(new ProducerRecord<>("stale", 0, timestamp, "key", "stale"));
+        }
+        producer.flush();
+
+        try (var consumer = subscribe("stale", List.of("stale"))) {
+            await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("stale") == 0);
+        }
+
+        try (var consumer = subscribe("inspector", List.of("%DLQ%stale"), "max.poll.records", "2")) {
+            assertThat(pollRecords(consumer, 3)).map(ConsumerRecord::timestamp).isEqualTo(timestamps);
+        }
+    }
+
+    @Test
+    @Order(1)
+    void restoredShareGroupIsOneAgainUnlikeANewGroupOfItsName() throws Exception {
+        create("restored");
+        admin.alterShareGroupOffsets("restored", Map.of(new TopicPartition("restored", 0), 0L))
+                .all()
+                .get();
+        admin.deleteShareGroups(List.of("restored")).all().get();
+        assertThat(describe("restored")).isEmpty();
+
+        runOk("g1", "group undelete restored");
+        assertThat(describe("restored")).isPresent();
+
+        runOk("g1", "group delete restored --yes");
+        runOk("g1", "group create restored");
+        assertThat(describe("restored")).isEmpty();
     }
 
     @Test
@@ -385,7 +520,7 @@ final class ShareGroupsTest extends GrowingCluster {
     }
 
     @Test
-    @Order(2)
+    @Order(3)
     void brokerGroupThatWasDownStartsAtTheTimeOfTheSubscription() throws Exception {
         create("outage");
         send("outage", "old", 0, 1, 2);
