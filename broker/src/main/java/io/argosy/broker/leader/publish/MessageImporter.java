@@ -117,7 +117,8 @@ public record MessageImporter(
                         outcome.then(result -> new Outcome.Done<>(result instanceof PublishOutcome.Stored))));
     }
 
-    private Optional<String> storageProblem(TopicView topic) {
+    /** Returns why the topic has no room for further messages. */
+    public Optional<String> storageProblem(TopicView topic) {
         return gate.rejectionReason().or(() -> gate.rejectionReason(topic));
     }
 

@@ -39,6 +39,7 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
 
     private static final int READ_BYTES_MAX = 2 << 20;
 
+    /** A request without messages only checks that the topic has room. */
     void store(ImportMessagesRequest request, AdminCall<ImportMessagesResponse> call) {
         TopicView topic = ImportHandler.requireTopic(dependencies, request.getName(), request.getTopicId(), call)
                 .orElse(null);
@@ -46,6 +47,12 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
             return;
         }
         var response = ImportMessagesResponse.newBuilder().setStatus(AdminResponses.OK);
+        if (request.getMessagesCount() == 0) {
+            if (!call.rejectIfInvalid(importer().storageProblem(topic))) {
+                call.respond(response.build());
+            }
+            return;
+        }
         List<Copy> copies = new ArrayList<>();
         long bytes = 0;
         for (ImportedMessage message : request.getMessagesList()) {
@@ -81,8 +88,8 @@ record ImportedMessageHandler(AdminDependencies dependencies) {
     }
 
     private static Optional<String> problemOf(ImportMessagesRequest request, TopicView topic) {
-        if (request.getMessagesCount() == 0 || request.getMessagesCount() > MESSAGES_MAX) {
-            return Optional.of("a request must have 1 to " + MESSAGES_MAX + " messages");
+        if (request.getMessagesCount() > MESSAGES_MAX) {
+            return Optional.of("a request can have at most " + MESSAGES_MAX + " messages");
         }
         long skipped = request.getMessagesList().stream()
                 .filter(message -> message.getRecord().isEmpty())

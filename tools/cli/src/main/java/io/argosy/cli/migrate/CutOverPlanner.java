@@ -173,6 +173,8 @@ record CutOverPlanner(Migration migration) {
             proof.requireFifoQueueDrained(queue, offsets, source.end());
             requireRetention(queue, record.groups(), offsets, source.end());
         });
+        // A copy can exceed its share of the storage, whose limit would delete unread messages after the opening.
+        Workers.forEach(queues.stream().map(QueueCopy::part).distinct().toList(), migration.target()::requireRoom);
         return new Plan(stored, copies, offsets, remaining);
     }
 

@@ -191,6 +191,11 @@ final class TargetCluster {
         return call(topic.brokerGroup(), stub -> stub.importMessages(request));
     }
 
+    /** Fails if the topic has filled its share of the storage. */
+    void requireRoom(TargetTopic topic) {
+        var unused = importMessages(topic, 0, ImportMessagesRequest.newBuilder().setFirstOffset(0));
+    }
+
     ReadImportedResponse read(TargetTopic topic, int queueId, long offset, int countMax) {
         var request = ReadImportedRequest.newBuilder()
                 .setName(topic.name())

@@ -547,6 +547,24 @@ final class CutOverTest extends MigrationFixture {
         assertThat(a().topics.values()).noneMatch(SourceTopic::isSealed);
     }
 
+    @Test
+    void copyAboveTheStorageLimitOfItsNamespaceRejectsTheCutOverBeforeTheSeal() {
+        site.run("namespace create full").assertSucceeded();
+        topic = "full%" + topic;
+        a().create(topic, 1);
+        for (int i = 0; i < 3; i++) {
+            a().send(topic, 0, message -> message.body("x".repeat(1 << 20)));
+        }
+        follow();
+        site.run("namespace alter full --storage 2MiB --yes").assertSucceeded();
+        await().untilAsserted(() -> assertThatThrownBy(() -> target.requireRoom(part("g1"))));
+        source.beforeRequest = request -> assertThat(request).isNotEqualTo("seal");
+
+        assertThatThrownBy(this::cutOver).hasMessageContaining("raise the --storage of its namespace");
+
+        abandon();
+    }
+
     /** The share of a topic is 4.5 MiB. */
     private void addLargeTimers(long dueMillis) {
         a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
