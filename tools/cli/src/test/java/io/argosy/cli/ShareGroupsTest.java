@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -32,6 +33,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ShareGroupDescription;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -514,8 +516,7 @@ final class ShareGroupsTest extends GrowingCluster {
             assertThatThrownBy(admin.alterConsumerGroupOffsets("taken", offsets).all()::get)
                     .hasCauseInstanceOf(UnknownMemberIdException.class);
             committing.subscribe(List.of("taken"));
-            assertThatThrownBy(() -> committing.poll(Duration.ofSeconds(30)))
-                    .hasMessageContaining("supported protocols");
+            assertThatThrownBy(() -> pollUntilFailure(committing::poll)).hasMessageContaining("supported protocols");
         }
     }
 
@@ -625,8 +626,13 @@ final class ShareGroupsTest extends GrowingCluster {
 
     private AbstractThrowableAssert<?, ? extends Throwable> assertJoinFails(String group, String topic) {
         try (var consumer = subscribe(group, List.of(topic))) {
-            return assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30)));
+            return assertThatThrownBy(() -> pollUntilFailure(consumer::poll));
         }
+    }
+
+    /** Kafka's consumers can report a failed join only when a poll has timed out. */
+    private static void pollUntilFailure(Function<Duration, ConsumerRecords<String, String>> poll) {
+        await().pollInSameThread().until(() -> !poll.apply(POLL).isEmpty());
     }
 
     private KafkaShareConsumer<String, String> subscribe(String group, List<String> topics, String... pairs) {
