@@ -37,7 +37,7 @@ public interface ShareSessionApi {
         void close();
     }
 
-    /** What a consumer has decided about a message. */
+    /** The decision of a consumer about a message. */
     enum Decision {
         ACCEPT,
         /** Spends an attempt, and redelivers the message after the consumer group's retry delay. */

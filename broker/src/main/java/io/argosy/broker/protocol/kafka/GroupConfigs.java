@@ -45,7 +45,7 @@ final class GroupConfigs {
                     "share.session.timeout.ms",
                     TopicConfigs.INT,
                     ShareGroupApi.SESSION_TIMEOUT.toMillis(),
-                    "a consumer's records return when it disconnects or their lock expires, whatever its session timeout"));
+                    "the session timeout has no effect, because records return when their consumer disconnects or their lock expires"));
 
     private GroupConfigs() {}
 
