@@ -78,7 +78,8 @@ final class CopyComparison {
         if (difference.isPresent()) {
             throw CommandFailure.failed("the copy of offset " + offset + " of " + queue.origin() + " differs in its "
                     + difference.get()
-                    + ". RocketMQ may have replaced the message in a change of master. Before the cut-over,"
+                    + ". The topic may have been recreated in RocketMQ, or a new master may have replaced the message."
+                    + " Before the cut-over,"
                     + " 'argosy migrate rocketmq abandon "
                     + ShellQuoting.quoteLastArgument(queue.part().name())
                     + "' lets you copy the topic again");

@@ -73,6 +73,7 @@ final class CutOver {
             plan = earlier.isPresent()
                     ? planner.planResumption(state, earlier.get())
                     : planner.plan(state, topics, ignoredGroups);
+            migration.requireMatching(plan.copies());
             prepare(plan.stored().record());
             requireRoomForPendingMessages(plan);
             confirmation.accept(plan);

@@ -64,8 +64,7 @@ final class Follower {
             round = copyUpTo(limits);
         }
         round.requireNoFailure();
-        List<String> changes = migration.mismatchesOf(activeCopies());
-        CommandFailure.rejectIfPresent(!changes.isEmpty(), String.join("\n", changes));
+        migration.requireMatching(activeCopies());
     }
 
     /** Runs until every topic is cut over or abandoned. It outlasts outages of both clusters. */

@@ -1,5 +1,6 @@
 package io.argosy.cli.migrate;
 
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.QueueRead;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
@@ -65,6 +67,32 @@ record Migration(
         Workers.map(queues, queue -> queue.mismatchWith(boundsOf(queue)))
                 .forEach(mismatch -> mismatch.ifPresent(mismatches::add));
         return mismatches;
+    }
+
+    /**
+     * Returns a sentence for each queue of unopened copies whose last verified message differs now. Unlike {@link #mismatchesOf}, it
+     * reads messages, and therefore notices a recreated topic that has reached its former end offset.
+     */
+    List<String> replacedMessagesOf(List<TopicCopy> copies) {
+        List<CommandFailure> failures = Workers.map(
+                        TopicCopy.queuesOf(copies),
+                        queue -> CopyRound.failureOf(new QueueCopier(this, queue)::compareLastVerified))
+                .stream()
+                .flatMap(Optional::stream)
+                .toList();
+        for (CommandFailure failure : failures) {
+            if (failure.exitCode() != CliExitCodes.FAILED) {
+                throw failure;
+            }
+        }
+        return failures.stream().map(CommandFailure::getMessage).toList();
+    }
+
+    /** Fails if copying more cannot make unopened copies equal to their sources. */
+    void requireMatching(List<TopicCopy> copies) {
+        List<String> mismatches = mismatchesOf(copies);
+        List<String> problems = mismatches.isEmpty() ? replacedMessagesOf(copies) : mismatches;
+        CommandFailure.rejectIfPresent(!problems.isEmpty(), String.join("\n", problems));
     }
 
     /** Returns the number of messages that RocketMQ has, and the copies lack. */

@@ -34,8 +34,12 @@ record QueueCopy(Origin origin, TargetTopic part, int queueId, Position progress
         if (startOffset() <= source.start() && endOffset() <= source.end()) {
             return Optional.empty();
         }
+        String remedy = endOffset() > source.end()
+                ? "; "
+                : ". The copy was truncated, or a new master has older messages than the former one. Wait until"
+                        + " RocketMQ has deleted the messages below offset " + startOffset() + ", or ";
         return Optional.of(origin + " has the offsets " + source.start() + " to " + source.end()
-                + ", but its copy has " + startOffset() + " to " + endOffset() + ", so it cannot be cut over; "
+                + ", but its copy has " + startOffset() + " to " + endOffset() + ", so it cannot be cut over" + remedy
                 + TopicCopy.restartAdvice(part.name()));
     }
 

@@ -53,6 +53,12 @@ public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String
         return settings;
     }
 
+    /** Returns whether the broker has answered, and has no such topic. */
+    boolean lacks(String broker, String topic) {
+        Map<String, SourceTopic> topics = byBroker.get(broker);
+        return topics != null && !topics.containsKey(topic);
+    }
+
     /** Returns why the topic cannot be copied. */
     public Optional<String> obstacleOf(String topic) {
         Map<String, SourceTopic> settings = settingsOf(topic);

@@ -8,14 +8,19 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Warns of changes in RocketMQ that affect the cut-over of some copies: changed queues, missing offsets, and consumer offsets that fall. */
+/** Warns of changes in RocketMQ that affect the cut-over of some copies: changed queues or messages, missing offsets, and consumer offsets that fall. */
 final class SourceWatcher {
 
     private static final long INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
+    /** A comparison reads a message of every queue from both clusters, so it runs less often. */
+    private static final long COMPARISON_INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
+
     private final Migration migration;
     private final Supplier<List<TopicCopy>> copies;
     private long nextNanos = System.nanoTime();
+    private long nextComparisonNanos = nextNanos;
+    private List<String> replacedMessages = List.of();
     private Set<String> printedProblems = Set.of();
     private SourceOffsets offsets = new SourceOffsets(Map.of());
 
@@ -34,6 +39,7 @@ final class SourceWatcher {
                     List<TopicCopy> watched = copies.get();
                     problems.addAll(migration.mismatchesOf(watched));
                     checkOffsets(watched.stream().map(TopicCopy::name).collect(Collectors.toSet()));
+                    problems.addAll(compareIfDue(watched));
                 })
                 .ifPresent(failure -> problems.add(failure.getMessage()));
         Set<String> newProblems = new TreeSet<>(problems);
@@ -41,6 +47,14 @@ final class SourceWatcher {
         newProblems.forEach(problem -> migration.notes().accept("warning: " + problem));
         printedProblems = problems;
         nextNanos = System.nanoTime() + INTERVAL_NANOS;
+    }
+
+    private List<String> compareIfDue(List<TopicCopy> watched) {
+        if (System.nanoTime() - nextComparisonNanos >= 0) {
+            replacedMessages = migration.replacedMessagesOf(watched);
+            nextComparisonNanos = System.nanoTime() + COMPARISON_INTERVAL_NANOS;
+        }
+        return replacedMessages;
     }
 
     private void checkOffsets(Set<String> topics) {

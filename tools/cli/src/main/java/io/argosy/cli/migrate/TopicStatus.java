@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The progress of one topic's migration.
@@ -42,11 +43,11 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
     /** Measures the speed of the topics that are behind, over the interval. */
     static List<TopicStatus> measure(
             Migration migration, MigrationState first, List<String> topics, Duration interval) {
-        migration
-                .mismatchesOf(first.copiesOf(topics))
+        List<TopicCopy> copies = first.copiesOf(topics);
+        Stream.concat(migration.mismatchesOf(copies).stream(), migration.replacedMessagesOf(copies).stream())
                 .forEach(change -> migration.notes().accept("warning: " + change));
         long startNanos = System.nanoTime();
-        List<QueueCopy> queues = TopicCopy.queuesOf(first.copiesOf(topics));
+        List<QueueCopy> queues = TopicCopy.queuesOf(copies);
         Map<Origin, SourceBroker.Bounds> firstBounds = migration.sourceBounds(queues);
         MigrationState last = first;
         Map<Origin, SourceBroker.Bounds> lastBounds = firstBounds;

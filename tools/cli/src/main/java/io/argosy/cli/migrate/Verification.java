@@ -7,8 +7,10 @@ import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The result of comparing everything that both clusters still have of some topics.
@@ -25,13 +27,13 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
                 .map(StoredCutOver::record)
                 .filter(record -> record.phase().isPastPointOfNoReturn())
                 .toList();
-        List<Verification> results =
-                new ArrayList<>(Workers.map(TopicCopy.queuesOf(copies), queue -> ofQueue(migration, queue)));
+        SourceTopics source = SourceTopics.of(migration.source());
+        List<Verification> results = new ArrayList<>(
+                Workers.map(comparableQueues(migration, source, state, copies), queue -> ofQueue(migration, queue)));
         for (CutOverRecord record : cutOvers) {
             var pending = new PendingImport(migration, record, state.remainingCopiesOf(record.topics()));
             results.add(new Verification(0, 0, pending.problems()));
         }
-        SourceTopics source = SourceTopics.of(migration.source());
         List<TopicCopy> unswitched =
                 copies.stream().filter(copy -> !state.isSwitched(copy.name())).toList();
         results.add(new Verification(0, 0, migration.mismatchesOf(unswitched)));
@@ -40,6 +42,25 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
                 results.stream().mapToLong(Verification::comparedCount).sum(),
                 results.stream().mapToLong(Verification::skippedCount).sum(),
                 results.stream().flatMap(result -> result.problems.stream()).toList());
+    }
+
+    /** Omits, with a warning, the queues that an operator has deleted in RocketMQ after their cut-over. */
+    private static List<QueueCopy> comparableQueues(
+            Migration migration, SourceTopics source, MigrationState state, List<TopicCopy> copies) {
+        List<QueueCopy> queues = new ArrayList<>();
+        Set<String> warnings = new LinkedHashSet<>();
+        for (QueueCopy queue : TopicCopy.queuesOf(copies)) {
+            String topic = queue.part().name();
+            String broker = queue.origin().broker();
+            if (state.isSwitched(topic) && source.lacks(broker, topic)) {
+                warnings.add("warning: topic " + topic + " was deleted on broker " + broker
+                        + " after the cut-over, so its messages from there are not compared");
+            } else {
+                queues.add(queue);
+            }
+        }
+        warnings.forEach(migration.notes());
+        return queues;
     }
 
     private static List<String> problemsOfSwitchedTopics(

@@ -25,6 +25,7 @@ import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The copy before a cut-over. */
 final class FollowTest extends MigrationFixture {
@@ -371,6 +372,61 @@ final class FollowTest extends MigrationFixture {
         site.run("produce -m new", topic).assertSucceeded();
         assertThat(read(topic, "g2", 0)).map(ReceivedMessage::queueOffset).containsExactly(10L, 11L);
         assertThat(site.run("cluster status").out()).doesNotContain("deleted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void recreatedSourceWithAtLeastAsManyMessagesIsReportedBeforeTheSeal(int count) {
+        a().create(topic, 1).send(topic, 0, 3);
+        follow();
+        a().queue(topic, 0).records.clear();
+        a().queue(topic, 0).end = 0;
+        for (int i = 0; i < count; i++) {
+            a().send(topic, 0, message -> message.id("other"));
+        }
+        String[] problem = {"offset 2 of queue 0", "differs in its ID", "recreated", "rocketmq abandon " + topic};
+
+        assertThatThrownBy(this::follow).hasMessageContainingAll(problem);
+        notes.clear();
+        assertThat(status().state()).isEqualTo("copying");
+        assertThat(notes).singleElement().asString().contains(problem);
+        notes.clear();
+        new SourceWatcher(migration(), () -> target.state().copiesOf(List.of(topic))).checkIfDue();
+        assertThat(notes).singleElement().asString().contains(problem);
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll(problem);
+        assertThat(a().writeCount).hasValue(0);
+    }
+
+    @Test
+    void copyContinuesOnceAMasterWithOlderMessagesHasDeletedThem() {
+        a().create(topic, 1).send(topic, 0, 5);
+        a().startAt(topic, 0, 3);
+        follow();
+        a().startAt(topic, 0, 1);
+
+        assertThatThrownBy(this::follow)
+                .hasMessageContainingAll(
+                        "new master", "until RocketMQ has deleted the messages below offset 3", "abandon " + topic);
+
+        a().startAt(topic, 0, 3);
+        follow();
+        cutOver();
+        assertThat(bodies(topic, "g1", 0)).containsExactly("a-0-3", "a-0-4");
+    }
+
+    @Test
+    void openTopicThatIsDeletedInRocketMqIsNoLongerCompared() {
+        a().create(topic, 1).send(topic, 0, 3);
+        b().create(topic, 1).send(topic, 0, 2);
+        follow();
+        cutOver();
+        a().topics.remove(topic);
+        a().queue(topic, 0).records.clear();
+        a().queue(topic, 0).end = 0;
+        notes.clear();
+
+        assertThat(verify()).isEqualTo(new Verification(2, 0, List.of()));
+        assertThat(notes).singleElement().asString().startsWith("warning: topic " + topic + " was deleted on broker a");
     }
 
     @Test
