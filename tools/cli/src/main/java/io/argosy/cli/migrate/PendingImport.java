@@ -10,6 +10,7 @@ import io.argosy.cli.migrate.source.PendingItem;
 import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.cli.migrate.source.SourceException;
+import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.cli.migrate.source.SystemTopics;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DescribeImportsResponse;
@@ -63,7 +64,7 @@ final class PendingImport {
 
     /** Imports what is missing, and returns the number of all pending messages. */
     long run() {
-        long count = Workers.map(record.snapshots().keySet(), broker -> new BrokerImport(broker).run()).stream()
+        long count = Workers.map(scannableBrokers(), broker -> new BrokerImport(broker).run()).stream()
                 .mapToLong(Long::longValue)
                 .sum();
         if (!rejections.isEmpty()) {
@@ -105,9 +106,32 @@ final class PendingImport {
 
     /** Returns a sentence for each way in which the brokers have messages that Argosy lacks. It changes nothing. */
     List<String> problems() {
-        return Workers.map(record.snapshots().keySet(), broker -> new BrokerImport(broker).problems()).stream()
+        return Workers.map(scannableBrokers(), broker -> new BrokerImport(broker).problems()).stream()
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    /** Omits, with a warning, a broker that has lost a topic of a finished cut-over: its delivered messages would look pending. */
+    private List<String> scannableBrokers() {
+        List<String> brokers = new ArrayList<>(record.snapshots().keySet());
+        if (record.phase() != Phase.DONE) {
+            return brokers;
+        }
+        SourceTopics source = SourceTopics.of(migration.source());
+        for (String broker : record.snapshots().keySet()) {
+            Optional<String> deleted = record.settingsOf(broker).stream()
+                    .map(SourceTopic::name)
+                    .filter(topic -> source.lacks(broker, topic))
+                    .findFirst();
+            if (deleted.isPresent()) {
+                brokers.remove(broker);
+                migration
+                        .notes()
+                        .accept("warning: topic " + deleted.get() + " was deleted on broker " + broker
+                                + ", so the pending messages and later arrivals of its cut-over are not checked there");
+            }
+        }
+        return brokers;
     }
 
     private final class BrokerImport {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.argosy.cli.backup.Site;
+import io.argosy.cli.migrate.source.PendingItem;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.TopicPermission;
@@ -423,10 +424,15 @@ final class FollowTest extends MigrationFixture {
         a().topics.remove(topic);
         a().queue(topic, 0).records.clear();
         a().queue(topic, 0).end = 0;
+        // Without its queue, a delayed message that was delivered and copied looks pending.
+        a().addPending(PendingItem.Kind.DELAYED, 1, topic, 0, "", "delivered");
         notes.clear();
 
         assertThat(verify()).isEqualTo(new Verification(2, 0, List.of()));
-        assertThat(notes).singleElement().asString().startsWith("warning: topic " + topic + " was deleted on broker a");
+        assertThat(notes)
+                .hasSize(2)
+                .allMatch(note -> note.startsWith("warning: topic " + topic + " was deleted on broker a"));
+        assertThat(cutOver().pendingCount()).isZero();
     }
 
     @Test
