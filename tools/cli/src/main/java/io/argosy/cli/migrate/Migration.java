@@ -38,10 +38,8 @@ record Migration(
     }
 
     QueueRead read(Origin origin, long offset, int countMax) {
-        QueueRead read = broker(origin.broker()).read(origin.queue(), offset, countMax);
-        rate.charge(read.messages().stream()
-                .mapToLong(message -> message.raw().size())
-                .sum());
+        QueueRead read = broker(origin.broker()).read(origin.queue(), offset, rate.countMax(origin, countMax));
+        rate.charge(origin, read.messages());
         return read;
     }
 

@@ -1,9 +1,20 @@
 package io.argosy.cli.migrate;
 
+import io.argosy.cli.migrate.QueueCopy.Origin;
+import io.argosy.server.remoting.StoredRemotingMessage;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Limits the bytes per second that a migration reads from RocketMQ. Thread-safe. */
 final class RateLimiter {
+
+    /** A read is stored only after its wait, so a long one would hide the progress from {@code status}. */
+    private static final int READS_PER_SECOND = 4;
+
+    /** The average size of a message in each queue's last read. */
+    private final Map<Origin, Long> messageBytes = new ConcurrentHashMap<>();
 
     /** 0 for no limit. */
     private final long bytesPerSecond;
@@ -14,9 +25,21 @@ final class RateLimiter {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Waits until the limit allows the bytes that were just read. */
-    void charge(long bytes) {
-        if (bytesPerSecond > 0) {
+    /** Returns how many of the wanted messages the next read of a queue may ask for. */
+    int countMax(Origin origin, int wantedCount) {
+        if (bytesPerSecond == 0) {
+            return wantedCount;
+        }
+        long count = bytesPerSecond / READS_PER_SECOND / messageBytes.getOrDefault(origin, Long.MAX_VALUE);
+        return (int) Math.min(wantedCount, Math.max(1, count));
+    }
+
+    /** Waits until the limit allows the messages that were just read. */
+    void charge(Origin origin, List<StoredRemotingMessage> messages) {
+        if (bytesPerSecond > 0 && !messages.isEmpty()) {
+            long bytes =
+                    messages.stream().mapToLong(message -> message.raw().size()).sum();
+            messageBytes.put(origin, bytes / messages.size());
             Workers.pause(reserve(bytes));
         }
     }

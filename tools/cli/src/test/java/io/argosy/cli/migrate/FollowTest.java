@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.argosy.cli.backup.Site;
 import io.argosy.cli.migrate.source.PendingItem;
+import io.argosy.cli.migrate.source.SourceQueue;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.TopicPermission;
@@ -32,6 +33,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FollowTest extends MigrationFixture {
 
     private static final long HIGH_OFFSET = 5_000_000_000L;
+
+    @Test
+    void rateLimitShortensTheReadsSoThatProgressIsVisible() {
+        a().create(topic, 1);
+        for (int i = 0; i < 20; i++) {
+            a().send(topic, 0, message -> message.body("x".repeat(10_000)));
+        }
+        var limited = new Migration(source, target, new RateLimiter(100_000), skips, site.clock(), notes::add);
+        var origin = new QueueCopy.Origin("a", new SourceQueue(topic, 0));
+
+        assertThat(limited.read(origin, 0, 20).messages()).hasSize(1);
+        assertThat(limited.read(origin, 1, 19).messages()).hasSize(2);
+    }
 
     @Test
     void messagesKeepTheirQueuesOffsetsIdsAndStoreTimes() throws IOException {
