@@ -55,7 +55,13 @@ final class AbandonCommand extends MigrationCommand {
             }
             unsealed.addAll(cutOver.record().topics());
         }
-        if (!keepsCopies) {
+        if (keepsCopies) {
+            requireUnsealed(
+                    target,
+                    state.remainingCopiesOf(topics).stream()
+                            .filter(copy -> !unsealed.contains(copy.name()))
+                            .toList());
+        } else {
             Rollback.deleteCopies(target, topics);
         }
         ObjectNode body = JsonDocuments.newObject();
@@ -65,11 +71,20 @@ final class AbandonCommand extends MigrationCommand {
                 "MigrationAbandoned",
                 body,
                 (unsealed.isEmpty()
-                                ? "RocketMQ was not sealed"
+                                ? "found no cut-over to undo"
                                 : "unsealed " + String.join(", ", unsealed) + " in RocketMQ")
                         + (keepsCopies
                                 ? "; the copies are kept"
                                 : "; deleted the copies of " + String.join(", ", topics)));
         return CliExitCodes.OK;
+    }
+
+    private void requireUnsealed(TargetCluster target, List<TopicCopy> copies) {
+        if (!copies.isEmpty()) {
+            try (SourceCluster from = openSourceOf(copies)) {
+                new Rollback(migration(from, target, /* bytesPerSecond= */ 0, new SkipPolicy()))
+                        .requireUnsealed(copies);
+            }
+        }
     }
 }

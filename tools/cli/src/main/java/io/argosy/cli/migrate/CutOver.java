@@ -192,6 +192,7 @@ final class CutOver {
         }
         Workers.pause(Duration.ofNanos(sendsEndNanos - System.nanoTime()));
         proof.requireNoConsumers();
+        proof.requireRoom(state.copiesOf(topics));
         proof.requireSameQueuesInRocketMq(state.copiesOf(topics));
         return openTransactions(stored.record()).isEmpty()
                 && !proof.hasLateSend()

@@ -173,8 +173,7 @@ record CutOverPlanner(Migration migration) {
             proof.requireFifoQueueDrained(queue, offsets, source.end());
             requireRetention(queue, record.groups(), offsets, source.end());
         });
-        // A copy can exceed its share of the storage, whose limit would delete unread messages after the opening.
-        Workers.forEach(queues.stream().map(QueueCopy::part).distinct().toList(), migration.target()::requireRoom);
+        proof.requireRoom(copies);
         return new Plan(stored, copies, offsets, remaining);
     }
 

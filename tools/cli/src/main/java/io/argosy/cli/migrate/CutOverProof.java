@@ -79,6 +79,12 @@ record CutOverProof(Migration migration, CutOverRecord record) {
         }
     }
 
+    /** A copy can exceed its share of the storage, whose limit would delete unread messages after the opening. */
+    void requireRoom(List<TopicCopy> copies) {
+        Workers.forEach(
+                copies.stream().flatMap(copy -> copy.parts().stream()).toList(), migration.target()::requireRoom);
+    }
+
     /** Argosy chooses the queue of a message group by its own hash, so a new message could overtake an unread one. */
     void requireFifoQueueDrained(QueueCopy queue, SourceOffsets offsets, long end) {
         if (queue.part().info().getType() != TopicType.TOPIC_TYPE_FIFO) {

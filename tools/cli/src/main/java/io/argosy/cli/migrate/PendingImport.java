@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DescribeNamespaces;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.PendingItem;
@@ -19,6 +20,7 @@ import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
@@ -45,6 +47,8 @@ final class PendingImport {
     private static final int WINDOW_COUNT = 2048;
 
     private record Destination(String brokerGroup, String topic, int queueId) {}
+
+    private record NamespacePart(String namespace, String brokerGroup) {}
 
     private final Migration migration;
     private final CutOverRecord record;
@@ -73,21 +77,46 @@ final class PendingImport {
         return count;
     }
 
-    /** Fails unless each broker group has room for the messages that are not due yet. It changes nothing. */
+    /** Fails unless each broker group has room for the messages that are not due yet, and each namespace for the others. It changes nothing. */
     void requireRoom() {
         Map<String, LongSummaryStatistics> sizesByBrokerGroup = new TreeMap<>();
+        Map<NamespacePart, Long> dueBytes = new HashMap<>();
         long nowMillis = migration.clock().millis();
         for (BrokerImport each : Workers.map(record.snapshots().keySet(), BrokerImport::new)) {
             for (PendingItem item : each.scan.items()) {
+                Destination destination = each.destinationOf(item);
                 if (item.dueMillis() > nowMillis) {
                     sizesByBrokerGroup
-                            .computeIfAbsent(
-                                    each.destinationOf(item).brokerGroup, absent -> new LongSummaryStatistics())
+                            .computeIfAbsent(destination.brokerGroup, absent -> new LongSummaryStatistics())
                             .accept(item.sizeBytes());
+                } else {
+                    dueBytes.merge(
+                            new NamespacePart(Namespaces.prefixOf(destination.topic), destination.brokerGroup),
+                            (long) item.sizeBytes(),
+                            Long::sum);
                 }
             }
         }
         sizesByBrokerGroup.forEach(this::requireRoom);
+        if (dueBytes.keySet().stream().anyMatch(part -> !part.namespace.isEmpty())) {
+            migration.target().namespaces(migration.notes()).forEach(namespace -> requireRoom(namespace, dueBytes));
+        }
+    }
+
+    /** At its limit, a namespace deletes its oldest messages, even unread ones. */
+    private static void requireRoom(DescribeNamespaces.Row namespace, Map<NamespacePart, Long> dueBytes) {
+        long limitBytes = namespace.storageLimitBytes();
+        for (DescribeNamespaces.Use use : namespace.uses()) {
+            long bytes = dueBytes.getOrDefault(new NamespacePart(namespace.name(), use.brokerGroup()), 0L);
+            if (limitBytes > 0 && bytes > 0 && use.retainedBytes() + bytes > limitBytes) {
+                throw CommandFailure.failed("RocketMQ has " + TextFormatting.formatSize(bytes)
+                        + " of dead letters and due messages for namespace " + namespace.name()
+                        + ", which already uses " + TextFormatting.formatSize(use.retainedBytes()) + " of its "
+                        + TextFormatting.formatSize(limitBytes) + " in broker group " + use.brokerGroup()
+                        + ". The limit could delete unread messages; raise it with 'argosy namespace alter --storage SIZE "
+                        + ShellQuoting.quoteLastArgument(namespace.name()) + "'");
+            }
+        }
     }
 
     private void requireRoom(String brokerGroup, LongSummaryStatistics sizes) {

@@ -2,6 +2,7 @@ package io.argosy.cli.migrate;
 
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
+import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,18 @@ record Rollback(Migration migration) {
         stored.write(target, stored.record().withNewRunId().withPhase(Phase.UNSEALING));
         new SourceSeal(migration, stored.record()).unsealAllReplicas();
         stored.write(target, stored.record().withPhase(Phase.CANCELED));
+    }
+
+    /** Fails if RocketMQ has sealed a topic whose cut-over has no record, and therefore no settings to restore. */
+    void requireUnsealed(List<TopicCopy> copies) {
+        SourceTopics source = SourceTopics.of(migration.source());
+        for (TopicCopy copy : copies) {
+            CommandFailure.rejectIfPresent(
+                    source.settingsOf(copy.name()).values().stream().anyMatch(SourceTopic::isSealed),
+                    "topic " + copy.name() + " is sealed in RocketMQ, but Argosy has no record of its cut-over."
+                            + " The first topic of a cut-over holds the record: restore it with 'argosy topic undelete', and"
+                            + " repeat the command. Otherwise, restore the queue counts and permissions with 'mqadmin updateTopic'");
+        }
     }
 
     /** Returns the unfinished cut-overs of the topics. Fails if one of them has passed its point of no return. */

@@ -2,7 +2,10 @@ package io.argosy.cli.migrate;
 
 import com.google.protobuf.Message;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.DescribeNamespaces;
+import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -30,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -70,6 +74,13 @@ final class TargetCluster {
     /** Returns a response whose limits on pending messages are those of the broker group. */
     DescribeImportsResponse pendingLimits(String brokerGroup) {
         return call(brokerGroup, stub -> stub.describeImports(DescribeImportsRequest.getDefaultInstance()));
+    }
+
+    /** Returns the storage limits of the namespaces, and their use in each broker group. */
+    List<DescribeNamespaces.Row> namespaces(Consumer<String> notes) {
+        return retry(() -> new DescribeNamespaces(new ClusterSettingsEditor(admin, notes).read())
+                .run(admin, new BrokerGroupFanOut(notes))
+                .items());
     }
 
     private List<TargetTopic> describe(String brokerGroup, Collection<String> names) {

@@ -565,6 +565,63 @@ final class CutOverTest extends MigrationFixture {
         abandon();
     }
 
+    @Test
+    void copyThatFillsItsNamespaceAfterTheSealIsNotOpened() {
+        site.run("namespace create late --storage 2MiB").assertSucceeded();
+        topic = "late%" + topic;
+        a().create(topic, 1);
+        follow();
+        before("seal", () -> a().send(topic, 0, message -> message.body("x".repeat(3 << 20))));
+        source.beforeRequest = source.beforeRequest.andThen(request -> {
+            if (request.equals("replicasWithout")) {
+                await().untilAsserted(() -> assertThatThrownBy(() -> target.requireRoom(part("g1"))));
+            }
+        });
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("raise the --storage of its namespace", "RocketMQ is unsealed");
+
+        abandon();
+    }
+
+    @Test
+    void deadLettersAboveTheStorageLimitOfTheirNamespaceRejectTheCutOverBeforeTheSeal() {
+        site.run("namespace create dead --storage 2MiB").assertSucceeded();
+        topic = "dead%" + topic;
+        group = "dead%" + group;
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        for (int i = 0; i < 3; i++) {
+            a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), topic, -1, group, "x".repeat(800_000));
+        }
+        follow();
+        source.beforeRequest = request -> assertThat(request).isNotEqualTo("seal");
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("namespace dead", "g1", "namespace alter");
+
+        abandon();
+    }
+
+    @Test
+    void sealWhoseRecordWasDeletedIsReported() {
+        String second = topic + "-second";
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        a().create(second, 1).commit(group, second, 0, 0);
+        follow();
+        before("replicasWithout", () -> {
+            throw new Killed();
+        });
+        assertThatThrownBy(this::cutOver).isInstanceOf(Killed.class);
+        site.run("topic delete --yes", topic).assertSucceeded();
+        var rollback = new Rollback(migration());
+        List<TopicCopy> copies = target.state().copiesOf(List.of(second));
+
+        assertThatThrownBy(() -> rollback.requireUnsealed(copies)).hasMessageContainingAll(second, "topic undelete");
+        site.run("topic undelete", topic).assertSucceeded();
+        abandon();
+
+        rollback.requireUnsealed(copies);
+    }
+
     /** The share of a topic is 4.5 MiB. */
     private void addLargeTimers(long dueMillis) {
         a().addPending(PendingItem.Kind.TIMER, dueMillis, topic, 0, "", "x".repeat(2_500_000));
