@@ -132,6 +132,8 @@ public class RocketMqClient {
         DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group, hook, new AllocateMessageQueueAveragely());
         consumer.setNamesrvAddr(nameServer);
         consumer.setPollNameServerInterval(1000);
+        // The consumer does not start if its first route request times out, as on a busy machine.
+        consumer.setMqClientApiTimeout(30_000);
         consumer.setPersistConsumerOffsetInterval(1000);
         consumer.setAwaitTerminationMillisWhenShutdown(10_000);
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
