@@ -6,13 +6,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** The adapter for Kafka's Java client, which always orders by partition. scripts/bench-failover.sh compiles it. */
+/** The adapter for Kafka's Java client, which uses a share consumer for unordered messages. scripts/bench-failover.sh compiles it. */
 public final class KafkaAdapter implements ClientAdapter {
 
     private static Map<String, Object> configuration(Settings settings, Map<String, Object> additional) {
@@ -53,16 +58,43 @@ public final class KafkaAdapter implements ClientAdapter {
     }
 
     @Override
-    public void startConsumer(Settings settings, Consumer<ByteBuffer> listener) {
+    public void startConsumer(Settings settings, Consumer<ByteBuffer> listener) throws Exception {
+        if (settings.ordering() == Ordering.NONE) {
+            startShareConsumer(settings, listener);
+            return;
+        }
         var consumer = new KafkaConsumer<>(
                 configuration(settings, Map.of("group.id", settings.topic(), "auto.offset.reset", "earliest")),
                 new ByteArrayDeserializer(),
                 new ByteArrayDeserializer());
         consumer.subscribe(List.of(settings.topic()));
+        startPolling(settings, consumer::poll, listener);
+    }
+
+    /** A new share group would skip the messages that are sent before it has started, so its offsets are set first. */
+    private static void startShareConsumer(Settings settings, Consumer<ByteBuffer> listener) throws Exception {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        for (int key = 0; key < KEYS; key++) {
+            offsets.put(new TopicPartition(settings.topic(), key), 0L);
+        }
+        try (Admin admin = Admin.create(configuration(settings, Map.of()))) {
+            admin.alterShareGroupOffsets(settings.topic(), offsets).all().get();
+        }
+        var consumer = new KafkaShareConsumer<>(
+                configuration(settings, Map.of("group.id", settings.topic())),
+                new ByteArrayDeserializer(),
+                new ByteArrayDeserializer());
+        consumer.subscribe(List.of(settings.topic()));
+        startPolling(settings, consumer::poll, listener);
+    }
+
+    private static void startPolling(
+            Settings settings,
+            Function<Duration, ConsumerRecords<byte[], byte[]>> poll,
+            Consumer<ByteBuffer> listener) {
         Runnable polling = () -> {
             while (true) {
-                consumer.poll(Duration.ofSeconds(1))
-                        .forEach(record -> listener.accept(ByteBuffer.wrap(record.value())));
+                poll.apply(Duration.ofSeconds(1)).forEach(record -> listener.accept(ByteBuffer.wrap(record.value())));
             }
         };
         new Thread(polling, "poll-" + settings.topic()).start();

@@ -234,6 +234,7 @@ final class FailoverTables {
     private String title(MeasuredClient client) {
         return client.family().title()
                 + (client.isOrdered() ? translate(", ordered", "，顺序") : "")
+                + (client == MeasuredClient.KAFKA_SHARE ? translate(", share consumer", "，共享消费者") : "")
                 + (client.isTuned() ? translate(", recommended setting", "，推荐设置") : "");
     }
 

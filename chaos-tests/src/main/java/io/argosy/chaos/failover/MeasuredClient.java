@@ -18,6 +18,7 @@ public enum MeasuredClient {
     REMOTING_4_ORDERED_TUNED(ClientFamily.REMOTING_4, true, Variant.TUNED),
     KAFKA(ClientFamily.KAFKA, true, Variant.DEFAULT),
     KAFKA_TUNED(ClientFamily.KAFKA, true, Variant.TUNED),
+    KAFKA_SHARE(ClientFamily.KAFKA, false, Variant.DEFAULT),
     ARGOSY_SLOW(ClientFamily.ARGOSY, true, Variant.SLOW_LISTENER),
     GRPC_SLOW(ClientFamily.GRPC, true, Variant.SLOW_LISTENER),
     REMOTING_5_SLOW(ClientFamily.REMOTING_5, true, Variant.SLOW_LISTENER);
