@@ -9,21 +9,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.tools.ConsumerPerformance;
 import org.apache.kafka.tools.ProducerPerformance;
+import org.apache.kafka.tools.ShareConsumerPerformance;
 
 /** Runs Kafka's performance tools in this JVM, so that they stay JIT-compiled between runs. Not thread-safe. */
 record KafkaTools(Driver.Setup setup) implements Driver.Tools {
     private static final int PAYLOADS = 1024;
     private static final String TIME_FORMAT = "yyyy-MM-dd'T'HH:mm:ss.SSSXXX";
+    private static final Pattern SHARE_PROGRESS = Pattern.compile(
+            ", (?<time>\\S+T\\S+)(?:, [\\d.]+){3}, (?<count>\\d+), \\d+ for share consumer (?<consumer>\\d)");
 
     private interface Tool {
         void main(String[] arguments) throws Exception;
@@ -81,7 +89,8 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
                 "--date-format=" + TIME_FORMAT);
         String header = lines.get(0);
         List<String> columns = List.of(header.split(", "));
-        List<String> results = lines.stream().filter(line -> !line.equals(header)).toList();
+        List<String> results =
+                lines.stream().filter(line -> !line.equals(header)).toList();
         if (results.size() != groups) {
             throw new IllegalStateException("expected one result for each of " + groups + " groups: " + lines);
         }
@@ -124,6 +133,44 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
         } finally {
             threads.shutdown();
         }
+    }
+
+    /**
+     * Runs ShareConsumerPerformance. The rate covers the time from its first to its last progress report, because its own result
+     * includes the seconds that a consumer takes to join.
+     */
+    double consumeShared(String topic, String group, long messages, int consumers, int maxPollRecords)
+            throws Exception {
+        List<String> lines = run(
+                ShareConsumerPerformance::main,
+                "--bootstrap-server=" + setup.endpoints(),
+                "--topic=" + topic,
+                "--group=" + group,
+                "--num-records=" + messages,
+                "--threads=" + consumers,
+                "--fetch-size=" + Math.max(1 << 20, maxPollRecords * 2048),
+                "--command-property=max.poll.records=" + maxPollRecords,
+                "--timeout=600000",
+                "--show-detailed-stats",
+                "--reporting-interval=50",
+                "--date-format=" + TIME_FORMAT);
+        if (lines.stream().anyMatch(line -> line.startsWith("WARNING"))) {
+            throw new IllegalStateException("not all of " + messages + " records were read: " + lines);
+        }
+        Map<String, LongSummaryStatistics> countsByConsumer = new HashMap<>();
+        var reportMillis = new LongSummaryStatistics();
+        Matcher report = SHARE_PROGRESS.matcher(String.join("\n", lines));
+        while (report.find()) {
+            reportMillis.accept(
+                    OffsetDateTime.parse(report.group("time")).toInstant().toEpochMilli());
+            countsByConsumer
+                    .computeIfAbsent(report.group("consumer"), consumer -> new LongSummaryStatistics())
+                    .accept(Long.parseLong(report.group("count")));
+        }
+        long received = countsByConsumer.values().stream()
+                .mapToLong(counts -> counts.getMax() - counts.getMin())
+                .sum();
+        return received * 1000.0 / (reportMillis.getMax() - reportMillis.getMin());
     }
 
     /** Returns the tool's output, and copies it to the log. */
