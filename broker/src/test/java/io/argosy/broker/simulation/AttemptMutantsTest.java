@@ -103,7 +103,7 @@ class AttemptMutantsTest {
                         "leader.consume.LostResponsesTest.consumerCrashCountsNoAttemptForANackedMessage"),
                 new Mutant(
                         "a consumer group skips an in-flight message",
-                        "leader/leases/SubscriptionDispatcher.java",
+                        "leader/leases/UnmatchedMessageSkipper.java",
                         "delivery.state == UnackedRange.State.AWAITING_RETRY && offset >= minOffset",
                         "offset >= minOffset",
                         "leader.leases.LongBacklogsTest.inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore"),
@@ -139,9 +139,9 @@ class AttemptMutantsTest {
                         "leader.consume.MessageOrderTest.failingMessageBlocksOnlyItsMessageGroup"),
                 new Mutant(
                         "a consumer gets messages in order before the log knows that it has them",
-                        "leader/consume/ReceiveOperation.java",
-                        "if (activeSubscription.orElseThrow().subscription.isFifo())",
-                        "if (activeSubscription.isEmpty())",
+                        "leader/consume/ReceiveResponder.java",
+                        "if (active.subscription.isFifo())",
+                        "if (false)",
                         "leader.consume.MessageOrderTest.newLeaderDoesNotDeliverTheSuccessorOfAnInFlightMessage"),
                 new Mutant(
                         "message groups move to queues that are added",

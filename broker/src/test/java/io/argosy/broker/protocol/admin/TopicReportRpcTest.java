@@ -25,7 +25,11 @@ class TopicReportRpcTest {
     }
 
     private static boolean isUsed(DescribeTopicResponse.Builder description) {
-        var topic = TopicInfo.newBuilder().setName("orders").setQueueCount(2).setOrdered(true);
+        var topic = TopicInfo.newBuilder()
+                .setName("orders")
+                .setQueueCount(2)
+                .setRetentionMillis(60_000)
+                .setOrdered(true);
         var report = DescribeTopicResponse.newBuilder().setTopic(topic).build();
         return TopicReportRpc.ask(
                         "orders", request -> completedFuture(request.getWithPlans() ? report : description.build()))

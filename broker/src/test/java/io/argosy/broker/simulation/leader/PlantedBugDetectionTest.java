@@ -542,7 +542,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.FILTERED,
                         "consumers get what their filter leaves out",
-                        "leader/leases/SubscriptionDispatcher.java",
+                        "leader/leases/QueueLeaser.java",
                         "next.getValue();\n            if (wanted.test(delivery.offset)",
                         "next.getValue();\n            if (true",
                         3_225_602),
@@ -717,7 +717,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.GAP_PASSED,
                         "a consumer group does not skip the gap that it has leased",
-                        "leader/consume/ReceiveOperation.java",
+                        "leader/consume/ReceiveResponder.java",
                         "if (gaps.isPresent())",
                         "if (gaps.isPresent() && false)",
                         110),
