@@ -75,12 +75,26 @@ record TopicChangeRun(
     /** Decides without a survey, as if no running broker group had the topic. */
     void decideAlone(TopicChange change, Consumer<Accepted> next) {
         String name = change.name();
-        TopicCopies known = broker.leader()
-                .brokerGroups()
-                .map(cluster -> cluster.topicSurveyor()
-                        .recall(name, cluster.immovableTopics().absentHostOf(name)))
-                .orElseGet(() -> TopicCopies.none(broker.groupName()));
-        decide(change, known, next);
+        BrokerGroupCluster cluster = broker.leader().brokerGroups().orElse(null);
+        if (cluster == null) {
+            decide(change, TopicCopies.none(broker.groupName()), next);
+            return;
+        }
+        TopicCopies known = recall(cluster, name);
+        if (!known.absent().isEmpty() && plan(change, known) instanceof TopicPlan.Rejected) {
+            // A broker group that has just joined looks absent until the cached routes include it.
+            call.after(cluster.members().refresh(), members -> decide(change, recall(cluster, name), next));
+        } else {
+            decide(change, known, next);
+        }
+    }
+
+    private static TopicCopies recall(BrokerGroupCluster cluster, String name) {
+        return cluster.topicSurveyor().recall(name, cluster.immovableTopics().absentHostOf(name));
+    }
+
+    private TopicPlan plan(TopicChange change, TopicCopies others) {
+        return TopicRules.plan(change, topics.apply(change.name()), others, limits);
     }
 
     private CompletableFuture<TopicCopies> survey(BrokerGroupCluster cluster, String name, TopicCopy claim) {
@@ -94,7 +108,7 @@ record TopicChangeRun(
     }
 
     private void decide(TopicChange change, TopicCopies others, Consumer<Accepted> next) {
-        TopicPlan plan = TopicRules.plan(change, topics.apply(change.name()), others, limits);
+        TopicPlan plan = plan(change, others);
         if (plan instanceof TopicPlan.Rejected rejection) {
             rejected.accept(statusOf(rejection));
         } else {
