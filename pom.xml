@@ -50,6 +50,7 @@
     <rocketmq-client.version>5.2.0</rocketmq-client.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
     <nimbus-oidc.version>11.39</nimbus-oidc.version>
+    <pcollections.version>5.0.0</pcollections.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <zstd.version>1.6.0-1</zstd.version>
@@ -142,6 +143,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>${pcollections.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>

@@ -178,6 +178,10 @@
               <shadedPattern>${shaded}.org.jctools</shadedPattern>
             </relocation>
             <relocation>
+              <pattern>org.pcollections</pattern>
+              <shadedPattern>${shaded}.org.pcollections</shadedPattern>
+            </relocation>
+            <relocation>
               <pattern>org.slf4j</pattern>
               <shadedPattern>${shaded}.org.slf4j</shadedPattern>
             </relocation>

@@ -242,8 +242,8 @@ public interface RaftNode extends AutoCloseable {
         }
     }
 
-    /** The entry fails its checksum on this replica. Other replicas may have an intact copy. */
-    final class CorruptEntryException extends RuntimeException {
+    /** This replica cannot read the entry, for example because it fails its checksum. Another copy may be intact. */
+    class CorruptEntryException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         public CorruptEntryException(String message) {

@@ -86,7 +86,7 @@ final class BackupHandler {
             case RESET -> Optional.of(Action.RESET);
             case HAND_OVER -> Optional.of(Action.HAND_OVER);
             case CANCEL_HAND_OVER -> Optional.of(Action.CANCEL_HAND_OVER);
-            case UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+            case OFFLOAD_ON, OFFLOAD_OFF, UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };
     }
 
