@@ -237,23 +237,32 @@ final class ShareGroupsTest extends GrowingCluster {
 
     @Test
     @Order(1)
-    void openTransactionHoldsBackItsPartitionWhichStartsAtItsFirstRecord() throws Exception {
+    void openTransactionMovesNeitherTheStartNorAResetBackward() throws Exception {
         create("open");
         send("open", "before", 0, 1);
         try (var transactional = new KafkaProducer<>(
                 settings("transactional.id", "open"), new StringSerializer(), new StringSerializer())) {
             transactional.initTransactions();
             transactional.beginTransaction();
-            transactional.send(new ProducerRecord<>("open", 0, null, "pending")).get();
-            send("open", "behind", 0);
-            try (var consumer = subscribe("open", List.of("open"))) {
-                awaitAssignment(consumer, "open", 3);
+            transactional.send(new ProducerRecord<>("open", 0, null, "older")).get();
+            send("open", "behind", 0, 0);
+            reset("open-reset", "open", 0, 3);
+            try (var latest = subscribe("open", List.of("open"));
+                    var reset = subscribe("open-reset", List.of("open"))) {
+                awaitAssignment(latest, "open", 3);
+                awaitAssignment(reset, "open-reset", 3);
+                assertThat(offsets("open-reset")).containsExactly("0: 3 lag 1", "1: 1 lag 0", "2: 0 lag 0");
+                transactional
+                        .send(new ProducerRecord<>("open", 0, null, "newer"))
+                        .get();
                 send("open", "new", 0, 1);
-                assertThat(poll(consumer, 1)).containsExactly("1 new");
+                assertThat(poll(latest, 1)).containsExactly("1 new");
+                assertThat(poll(reset, 1)).containsExactly("1 new");
 
                 transactional.commitTransaction();
 
-                assertThat(poll(consumer, 3)).containsExactly("0 pending", "0 behind", "0 new");
+                assertThat(poll(latest, 2)).containsExactly("0 newer", "0 new");
+                assertThat(poll(reset, 3)).containsExactly("0 behind", "0 newer", "0 new");
             }
         }
     }
@@ -346,9 +355,7 @@ final class ShareGroupsTest extends GrowingCluster {
     @Order(1)
     void restoredShareGroupIsOneAgainUnlikeANewGroupOfItsName() throws Exception {
         create("restored");
-        admin.alterShareGroupOffsets("restored", Map.of(new TopicPartition("restored", 0), 0L))
-                .all()
-                .get();
+        reset("restored", "restored", 0, 0);
         admin.deleteShareGroups(List.of("restored")).all().get();
         assertThat(describe("restored")).isEmpty();
 
@@ -450,6 +457,43 @@ final class ShareGroupsTest extends GrowingCluster {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {3, 6})
+    @Order(1)
+    void partitionsThatAResetOmitsStartAtTheSubscription(int count) throws Exception {
+        String name = "partial" + count;
+        createTopic(name + " --groups 3 --queues " + count);
+        await().until(() -> producer.partitionsFor(name).size() == count);
+        int[] partitions = IntStream.range(0, count).toArray();
+        send(name, "old", partitions);
+        reset(name, name, 0, 1);
+        send(name, "between", partitions);
+
+        try (var consumer = subscribe(name, List.of(name))) {
+            assertThat(poll(consumer, 1)).containsExactly("0 between");
+            awaitAssignment(consumer, name, count);
+        }
+        send(name, "new", partitions);
+
+        try (var consumer = subscribe(name, List.of(name))) {
+            assertThat(poll(consumer, count)).hasSize(count).allMatch(record -> record.endsWith(" new"));
+        }
+    }
+
+    @Test
+    @Order(1)
+    void queuesThatASeekOmitsStartAtTheLatestMessageForOtherConsumersToo() throws Exception {
+        createTopic("sought --queues 2 --broker-group g1");
+        runOk("g1", "group create sought --from latest");
+        runOk("g1", "produce sought --queue 0 -m wanted");
+        runOk("g1", "produce sought --queue 1 -m old");
+        runOk("g1", "group seek sought sought --queue 0 --to-offset 0 --broker-group g1");
+
+        assertThat(runOk("g1", "consume sought --group sought --count 1").out()).contains("wanted");
+
+        assertThat(runForJson("group describe sought").get("lag").asLong()).isZero();
+    }
+
     @Test
     @Order(1)
     void settingWithoutEffectIsRejectedWithItsCause() throws Exception {
@@ -542,6 +586,63 @@ final class ShareGroupsTest extends GrowingCluster {
             assertThat(poll(consumer, 3)).containsExactlyInAnyOrder("0 new", "1 new", "2 new");
             await().pollInSameThread().until(() -> consumer.poll(POLL).isEmpty() && lagOf("outage") == 0);
         }
+    }
+
+    @Test
+    @Order(3)
+    void deletionOfOffsetsDiscardsTheStartTimeThatWasKeptForABrokerGroup() throws Exception {
+        create("restarted");
+        send("restarted", "first", 0, 1, 2);
+        String down = otherThanCoordinator();
+        kill(down, coordinator());
+        try (var consumer = subscribe("restarted", List.of("restarted"))) {
+            awaitAssignment(consumer, "restarted", 2);
+        }
+        start(Integer.parseInt(down.substring(1)));
+        awaitAllLeaders();
+        admin.deleteShareGroupOffsets("restarted", Set.of("restarted")).all().get();
+        send("restarted", "old", 0, 1, 2);
+
+        try (var consumer = subscribe("restarted", List.of("restarted"))) {
+            awaitAssignment(consumer, "restarted", 3);
+            send("restarted", "new", 0, 1, 2);
+
+            assertThat(poll(consumer, 3)).containsExactlyInAnyOrder("0 new", "1 new", "2 new");
+        }
+    }
+
+    @Test
+    @Order(4)
+    void nextCoordinatorKnowsWhichIdleConsumerGroupsAreShareGroups() throws Exception {
+        String lost = coordinator();
+        createTopic("idle --queues 1 --broker-group " + lost);
+        create("converted");
+        reset("idle", "idle", 0, 0);
+        reset("converted", "converted", 0, 0);
+        try (var committing = new KafkaConsumer<>(
+                settings("group.id", "converted"), new StringDeserializer(), new StringDeserializer())) {
+            committing.subscribe(List.of("converted"));
+            await().pollInSameThread()
+                    .until(() -> committing.poll(POLL).isEmpty()
+                            && !committing.assignment().isEmpty());
+            committing.commitSync(committing.assignment().stream()
+                    .collect(Collectors.toMap(partition -> partition, partition -> new OffsetAndMetadata(0))));
+        }
+
+        String survivor = otherThanCoordinator();
+        kill(lost, survivor);
+        runOk(survivor, "broker-group forget " + lost + " --yes");
+
+        admin.close(Duration.ZERO);
+        admin = Admin.create(settings());
+        assertThat(describe("idle")).isPresent();
+        assertThat(describe("converted")).isEmpty();
+    }
+
+    private void reset(String group, String topic, int partition, long offset) throws Exception {
+        admin.alterShareGroupOffsets(group, Map.of(new TopicPartition(topic, partition), offset))
+                .all()
+                .get();
     }
 
     private String coordinator() {

@@ -68,14 +68,17 @@ public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operati
         CHANGE_NOTICE,
         /**
          * Checks that share consumers may read the topics of the queues. The result has an offset for each topic in which the
-         * consumer group has a position, or is {@code NOT_FOUND} if it does not exist. Needs feature level 23.
+         * consumer group has a position, or is {@code NOT_FOUND} if it does not exist. The offset is 1 if only resets have set the
+         * position, and otherwise 0. Needs feature level 23.
          */
         SHARE_CHECK,
         /**
          * Stores the consumer group's settings, and its start in each topic without a position. The offset of a queue is the time
-         * of that start, in epoch milliseconds. Needs feature level 23.
+         * of that start, in epoch milliseconds. Also marks it as a share group. Needs feature level 23.
          */
-        SHARE_START;
+        SHARE_START,
+        /** Removes the mark of a share group. Needs feature level 23. */
+        SHARE_END;
 
         public boolean isLookup() {
             return this == LOOK_UP || this == LOOK_UP_ALL;

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>Whether the consumer group is in broadcast mode, in which every consumer gets every message.
  *   <li>Whether its latest consumers were all Kafka consumers.
- *   <li>Whether it is a share group. Only the coordinator records this.
+ *   <li>Whether it is a share group. Every broker group records this, because it can become the coordinator.
  *   <li>Whether it has connected consumers that read by offset, and since which Raft term. These are pull consumers and
  *       consumers that use RocketMQ's remoting protocol.
  * </ul>

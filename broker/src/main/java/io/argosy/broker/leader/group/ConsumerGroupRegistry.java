@@ -311,7 +311,7 @@ public final class ConsumerGroupRegistry {
         return !new Readers(group).otherClients().isEmpty();
     }
 
-    /** Returns whether the last Kafka consumer that joined the consumer group here was a share consumer. */
+    /** Returns whether the last Kafka consumer that joined the consumer group was a share consumer. */
     public boolean isShareGroup(String group) {
         return consumeModes.isShareGroup(group, groupTable.groupId(group));
     }

@@ -763,7 +763,7 @@ public final class LeaderSubscriptions {
         subscriptionsByTopicId
                 .computeIfAbsent(key.topicId, id -> new LinkedHashSet<>())
                 .add(active);
-        boolean latest = progress.values().stream().noneMatch(QueueProgress::hasPosition)
+        boolean latest = progress.values().stream().noneMatch(QueueProgress::fixesTopicStart)
                 && deliverySettings.startsAtLatest(key.group);
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
@@ -850,8 +850,9 @@ public final class LeaderSubscriptions {
             // Second, if the group starts at the latest message, because a future leader would choose a later offset
             // and skip messages.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == FullLogPolicy.REFUSE) {
-                long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
+                boolean startsAtEnd = latest && !known.hasPosition();
+                long start = startsAtEnd ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 // Do not start before an offset that the consumer group's pull consumers have committed.
                 found.add(new QueueSnapshot(
                         queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));

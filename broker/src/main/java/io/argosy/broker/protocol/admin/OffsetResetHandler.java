@@ -168,10 +168,12 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
         return queues;
     }
 
-    /** Returns the offset that the request selects, within the bounds of the queue. */
+    /** Returns the offset that the request selects, within the bounds of the queue. Only an explicit offset passes an open transaction. */
     private long targetOffset(SeekGroupRequest request, GroupQueueKey queue) {
         long min = dependencies.state().consumerGroups().earliestResetOffset(queue);
-        long max = dependencies.state().queues().stableOffset(queue.topicId(), queue.queueId());
+        long max = request.hasOffset()
+                ? dependencies.state().queues().maxOffset(queue.topicId(), queue.queueId())
+                : dependencies.state().queues().stableOffset(queue.topicId(), queue.queueId());
         long wanted = switch (request.getToCase()) {
             case TIME_MILLIS ->
                 dependencies.state().queues().offsetAt(queue.topicId(), queue.queueId(), request.getTimeMillis());
@@ -184,7 +186,8 @@ record OffsetResetHandler(AdminDependencies dependencies, InstantSource clock) {
     private SoughtQueue queueResetResult(
             SeekGroupRequest request, GroupQueueKey queue, long target, Optional<QueueView> progress) {
         long min = dependencies.state().consumerGroups().earliestResetOffset(queue);
-        long max = dependencies.state().queues().stableOffset(queue.topicId(), queue.queueId());
+        long stable = dependencies.state().queues().stableOffset(queue.topicId(), queue.queueId());
+        long max = target > stable ? dependencies.state().queues().maxOffset(queue.topicId(), queue.queueId()) : stable;
         long from = Math.max(min, progress.map(QueueView::baseOffset).orElse(min));
         long to = request.getAheadOnly() ? Math.max(from, target) : target;
         // A consumer group has no unread messages if it has never read the topic and is configured to start at the

@@ -82,6 +82,21 @@ public final class QueueProgress {
         return resumeOffset().isPresent() || hasProgressFrom(0);
     }
 
+    /** Returns whether the position fixes the start in the topic, so that a queue without one must have been added later. */
+    public boolean fixesTopicStart() {
+        return hasPosition() && !isResetAmongUnreadQueues();
+    }
+
+    /** Returns whether an offset reset has set the position, and no consumer has leased or committed anything since. */
+    public boolean hasOnlyResetPosition() {
+        return onlyReset || isResetAmongUnreadQueues();
+    }
+
+    /** A reset that omits queues of an unread topic stores a committed offset, and no start offset. */
+    private boolean isResetAmongUnreadQueues() {
+        return !hasStartOffset && minValidReceiptNonce != 0 && pullOffset == baseOffset();
+    }
+
     public long baseOffset() {
         return acked.baseOffset();
     }

@@ -564,8 +564,8 @@ class PlantedBugDetectionTest {
                         Rule.START_POSITION,
                         "a group that begins with new messages gets the old ones",
                         "leader/leases/LeaderSubscriptions.java",
-                        "long start = latest ? end : ",
-                        "long start = latest && end < 0 ? end : ",
+                        "long start = startsAtEnd ? end : ",
+                        "long start = startsAtEnd && end < 0 ? end : ",
                         4),
                 new Fault(
                         Rule.OFFSET_RESET,

@@ -171,7 +171,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi {
                         Reason.INCOMPATIBLE_PROTOCOL, "has share consumers: stop them first, or use another group.id");
             }
             local.admitTopics(caller, name, topics);
-            local.registry().setShareGroup(caller, name, false);
+            new SharePeers(active, local).unmarkShareGroup(caller, name);
             action.accept(group);
         };
         active.forwarder()

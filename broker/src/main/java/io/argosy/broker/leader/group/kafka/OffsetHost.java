@@ -122,6 +122,7 @@ final class OffsetHost {
             case SHARE_CHECK, SHARE_START -> {
                 return shareHost.execute(operation);
             }
+            case SHARE_END -> local.registry().setShareGroup(caller, group, false);
             case CHANGE_NOTICE -> throw BrokerError.retryLater("this broker group is not the coordinator");
             case COPY -> {
                 var completion = new ResultCompletion<OffsetPage>(new CompletableFuture<>(), Result::of);

@@ -178,9 +178,6 @@ final class ShareGroupCoordinator implements ShareGroupApi {
             if (count.isPresent() && location.topicUuid().isPresent()) {
                 Assigned started = startedPartitions(member, location, count.getAsInt());
                 boolean hasAll = started.partitions().cardinality() == count.getAsInt();
-                if (hasAll && !started.equals(before)) {
-                    start.onAllHostsStarted(location.name());
-                }
                 if (!started.partitions().isEmpty()) {
                     assignment.put(location.name(), started);
                 }

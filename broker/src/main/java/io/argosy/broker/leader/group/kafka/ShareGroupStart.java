@@ -6,7 +6,6 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.api.ShareGroupApi;
 import io.argosy.broker.leader.cluster.ClusterView;
-import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
@@ -14,26 +13,27 @@ import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
 import io.argosy.broker.leader.cluster.TopicLocation;
 import io.argosy.broker.leader.cluster.TopicLocation.Part;
 import io.argosy.broker.leader.cluster.TopicLocator;
-import io.argosy.broker.leader.core.PerUserLruCache;
 import io.argosy.broker.leader.group.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -42,8 +42,8 @@ import org.slf4j.event.Level;
  * One attempt to make the hosts of a member's topics store where its share group starts (docs/adr/0149). It first asks all broker
  * groups for conflicts, so that a rejected member creates nothing. Event loop only.
  *
- * <p>A consumer group that starts at the latest message starts at one time in all hosts. The coordinator replicates that time until
- * every host has stored it. Any later part of the topic has only newer messages, and starts at its first.
+ * <p>A consumer group that starts at the latest message starts at one time in all hosts. That time is a
+ * {@link ShareStartTime}. Any later part of the topic has only newer messages, and starts at its first.
  */
 final class ShareGroupStart {
 
@@ -61,6 +61,32 @@ final class ShareGroupStart {
 
     /** A broker group that can be asked, with its parts by topic. */
     private record Host(Function<Operation, CompletableFuture<Result>> link, Map<String, Part> parts) {}
+
+    /**
+     * A host's response to the check.
+     *
+     * @param confirmedMillis by topic, the start time that the host had confirmed before it was asked
+     */
+    private record Check(Host host, Map<String, Long> confirmedMillis, Result result) {
+
+        Optional<BrokerError> failure() {
+            return result.rejection().filter(error -> error.code() != ErrorCode.NOT_FOUND);
+        }
+
+        Optional<CommittedOffset> positionIn(String topic) {
+            return Optional.ofNullable(result.offsets().get(new PartitionName(topic, 0)));
+        }
+
+        boolean hasStarted(String topic) {
+            return positionIn(topic).filter(ShareHost.STARTED::equals).isPresent();
+        }
+
+        boolean hasLostStart(String topic, long startMillis) {
+            return confirmedMillis.getOrDefault(topic, 0L) == startMillis
+                    && failure().isEmpty()
+                    && positionIn(topic).isEmpty();
+        }
+    }
 
     private final Dependencies coordinator;
     private final LeaseContext context;
@@ -85,15 +111,9 @@ final class ShareGroupStart {
         TopicLocator locator = coordinator.local.groupOffsets().locator(view);
         this.locations = subscribedMillis.keySet().stream().map(locator::locate).toList();
         hosts.add(new Host(coordinator.ownHost::execute, partsIn(Optional.empty())));
-        Optional<OffsetForwarder> forwarder = coordinator.active.forwarder();
-        for (Peer peer : view.peers()) {
-            if (forwarder.isPresent()
-                    && peer.responsive()
-                    && peer.report().orElseThrow().featureLevel() >= Feature.SHARE_GROUPS.level()) {
-                UUID uuid = peer.listing().uuid();
-                hosts.add(new Host(forwarder.get().link(uuid)::send, partsIn(Optional.of(uuid))));
-            }
-        }
+        new SharePeers(coordinator.active, coordinator.local)
+                .links(view)
+                .forEach((uuid, link) -> hosts.add(new Host(link::send, partsIn(Optional.of(uuid)))));
     }
 
     private Map<String, Part> partsIn(Optional<UUID> peer) {
@@ -126,15 +146,19 @@ final class ShareGroupStart {
      * @return a future that completes on the event loop, and fails with a {@link BrokerError}
      */
     CompletableFuture<Void> run(BiConsumer<String, Part> onStarted) {
-        List<CompletableFuture<Result>> checks = new ArrayList<>();
-        for (Host host : hosts) {
-            checks.add(send(host, Kind.SHARE_CHECK, topic -> 0));
-        }
-        return allOf(checks).thenCompose(checked -> {
-            List<Result> results = checks.stream().map(CompletableFuture::join).toList();
-            results.forEach(ShareGroupStart::throwIfConflict);
-            return ensureGroup(results).thenCompose(exists -> startHosts(results, onStarted));
+        List<CompletableFuture<Check>> pending = hosts.stream().map(this::check).toList();
+        return allOf(pending).thenCompose(checked -> {
+            List<Check> checks = pending.stream().map(CompletableFuture::join).toList();
+            checks.forEach(check -> throwIfConflict(check.result));
+            return ensureGroup(checks).thenCompose(exists -> startHosts(checks, onStarted));
         });
+    }
+
+    private CompletableFuture<Check> check(Host host) {
+        Map<String, Long> confirmedMillis = new HashMap<>();
+        host.parts.forEach(
+                (topic, part) -> confirmedMillis.put(topic, startTimeOf(topic).confirmedMillis(part)));
+        return send(host, Kind.SHARE_CHECK, topic -> 0).thenApply(result -> new Check(host, confirmedMillis, result));
     }
 
     private static CompletableFuture<Void> allOf(List<? extends CompletableFuture<?>> futures) {
@@ -167,12 +191,13 @@ final class ShareGroupStart {
     }
 
     /** A consumer group that exists in any broker group keeps its settings. */
-    private CompletableFuture<?> ensureGroup(List<Result> checks) {
+    private CompletableFuture<?> ensureGroup(List<Check> checks) {
         if (context.groupTable().exists(group)) {
             return CompletableFuture.completedFuture(null);
         }
         long nowMillis = context.clock().millis();
-        boolean exists = checks.stream().anyMatch(result -> result.rejection().isEmpty());
+        boolean exists =
+                checks.stream().anyMatch(check -> check.result.rejection().isEmpty());
         var settings = exists ? ConsumerGroupSettings.NONE : KAFKA_DEFAULTS.withChangeTime(nowMillis);
         return coordinator
                 .ownHost
@@ -184,33 +209,71 @@ final class ShareGroupStart {
                 });
     }
 
-    private CompletableFuture<Void> startHosts(List<Result> checks, BiConsumer<String, Part> onStarted) {
+    /** A broker group without a part is included, because it needs the mark of the share group if it becomes the coordinator. */
+    private CompletableFuture<Void> startHosts(List<Check> checks, BiConsumer<String, Part> onStarted) {
         coordinator.local.registry().setShareGroup(caller, group, true);
-        boolean startsAtLatest = context.deliverySettings().startsAtLatest(group);
-        subscribedMillis.forEach((topic, millis) -> {
-            boolean isNew =
-                    checks.stream().noneMatch(result -> result.offsets().containsKey(new PartitionName(topic, 0)));
-            if (startsAtLatest && isNew && coordinator.records.get(startKey(topic)) == 0) {
-                coordinator.records.put(caller.identity().user(), startKey(topic), millis);
-            }
-        });
+        Map<String, Long> sinceMillis = new HashMap<>();
+        subscribedMillis.forEach((topic, millis) -> sinceMillis.put(topic, chooseStartMillis(topic, millis, checks)));
+        Map<String, List<Part>> confirmed = new HashMap<>();
         List<CompletableFuture<?>> starts = new ArrayList<>();
-        for (int i = 0; i < hosts.size(); i++) {
-            Host host = hosts.get(i);
-            Optional<BrokerError> rejection =
-                    checks.get(i).rejection().filter(error -> error.code() != ErrorCode.NOT_FOUND);
-            if (rejection.isPresent()) {
-                logRejection(rejection.get());
-            } else if (!host.parts.isEmpty()) {
-                ToLongFunction<String> sinceMillis =
-                        topic -> startsAtLatest ? coordinator.records.get(startKey(topic)) : 0;
-                starts.add(send(host, Kind.SHARE_START, sinceMillis).thenAccept(result -> {
-                    throwIfConflict(result);
-                    result.rejection().ifPresentOrElse(this::logRejection, () -> host.parts.forEach(onStarted));
-                }));
+        for (Check check : checks) {
+            if (check.failure().isPresent()) {
+                logRejection(check.failure().get());
+                continue;
             }
+            Runnable confirm = () -> check.host.parts.forEach((topic, part) -> {
+                confirmed.computeIfAbsent(topic, absent -> new ArrayList<>()).add(part);
+                onStarted.accept(topic, part);
+            });
+            starts.add(send(check.host, Kind.SHARE_START, topic -> sinceMillis.getOrDefault(topic, 0L))
+                    .thenAccept(result -> {
+                        throwIfConflict(result);
+                        result.rejection().ifPresentOrElse(this::logRejection, confirm);
+                    }));
         }
-        return allOf(starts);
+        return allOf(starts)
+                .thenRun(() -> locations.forEach(location -> recordConfirmations(
+                        location,
+                        confirmed.getOrDefault(location.name(), List.of()),
+                        sinceMillis.getOrDefault(location.name(), 0L))));
+    }
+
+    /** Returns the time at which the hosts without a position start; 0 for their first message. */
+    private long chooseStartMillis(String topic, long subscribedAtMillis, List<Check> checks) {
+        if (!context.deliverySettings().startsAtLatest(group)) {
+            return 0;
+        }
+        ShareStartTime time = startTimeOf(topic);
+        long storedMillis = time.millis();
+        if (checks.stream().anyMatch(check -> check.hasStarted(topic))) {
+            return storedMillis;
+        }
+        if (storedMillis != 0 && checks.stream().noneMatch(check -> check.hasLostStart(topic, storedMillis))) {
+            return storedMillis;
+        }
+        time.set(caller.identity().user(), subscribedAtMillis);
+        return subscribedAtMillis;
+    }
+
+    private void recordConfirmations(TopicLocation location, List<Part> confirmed, long sinceMillis) {
+        ShareStartTime time = startTimeOf(location.name());
+        OptionalInt count = location.partitionCount(/* isReplicaCurrent= */ true);
+        List<String> confirmedHosts = confirmed.stream().map(Part::brokerGroup).toList();
+        boolean hasAll = count.isPresent()
+                && IntStream.range(0, count.getAsInt())
+                        .allMatch(index -> location.partOf(index)
+                                .filter(part -> confirmedHosts.contains(part.brokerGroup()))
+                                .isPresent());
+        if (hasAll) {
+            time.discard(confirmed);
+        } else {
+            confirmed.forEach(part -> time.setConfirmed(caller.identity().user(), part, sinceMillis));
+        }
+    }
+
+    private ShareStartTime startTimeOf(String topic) {
+        return new ShareStartTime(
+                coordinator.records, group, context.groupTable().createdMillis(group), topic);
     }
 
     private void logRejection(BrokerError error) {
@@ -219,17 +282,5 @@ final class ShareGroupStart {
                         "a broker group has not admitted a share consumer, which waits for its partitions group={} reason={}",
                         group,
                         error.text());
-    }
-
-    /** Discards the start time of a topic whose hosts have all stored it. */
-    void onAllHostsStarted(String topic) {
-        coordinator.records.remove(startKey(topic));
-    }
-
-    /** A later consumer group of the same name must not use the time. */
-    private UUID startKey(String topic) {
-        return PerUserLruCache.key(
-                        "share start", group, Long.toString(context.groupTable().createdMillis(group)), topic)
-                .digest();
     }
 }

@@ -19,6 +19,7 @@ import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,6 +39,10 @@ import org.slf4j.LoggerFactory;
 public final class ShareHost {
 
     private static final Logger log = LoggerFactory.getLogger(ShareHost.class);
+
+    // The positions in the result of a check.
+    static final CommittedOffset STARTED = new CommittedOffset(0, "");
+    private static final CommittedOffset ONLY_RESET = new CommittedOffset(1, "");
 
     private final ProgressLog progress;
     private final LeaseContext context;
@@ -73,9 +78,13 @@ public final class ShareHost {
             return copySettings(operation)
                     .thenCompose(isCopied ->
                             isCopied ? startAll(operation.group(), topics) : CompletableFuture.completedFuture(false))
-                    .thenApply(isStored -> isStored
-                            ? Result.EMPTY
-                            : Result.rejected(BrokerError.retryLater("the start offsets are not stored")));
+                    .thenApply(isStored -> {
+                        if (!isStored) {
+                            return Result.rejected(BrokerError.retryLater("the start offsets are not stored"));
+                        }
+                        registry.setShareGroup(operation.caller(), operation.group(), true);
+                        return Result.EMPTY;
+                    });
         } catch (BrokerError error) {
             return CompletableFuture.completedFuture(Result.rejected(error));
         }
@@ -104,13 +113,25 @@ public final class ShareHost {
         if (!context.groupTable().exists(group)) {
             return Result.rejected(new BrokerError(ErrorCode.NOT_FOUND, "there is no consumer group " + group));
         }
-        Map<PartitionName, CommittedOffset> started = new HashMap<>();
+        Map<PartitionName, CommittedOffset> positions = new HashMap<>();
         for (TopicView topic : topics) {
-            if (context.groupTable().hasPosition(group, topic.topicId())) {
-                started.put(new PartitionName(topic.name(), 0), new CommittedOffset(0, ""));
+            List<QueueProgress> queues = progressOf(group, topic).values().stream()
+                    .filter(QueueProgress::hasPosition)
+                    .toList();
+            if (!queues.isEmpty()) {
+                boolean isOnlyReset = queues.stream().allMatch(QueueProgress::hasOnlyResetPosition);
+                positions.put(new PartitionName(topic.name(), 0), isOnlyReset ? ONLY_RESET : STARTED);
             }
         }
-        return Result.of(started, Map.of());
+        return Result.of(positions, Map.of());
+    }
+
+    private Map<Integer, QueueProgress> progressOf(String group, TopicView topic) {
+        return context.groupTable().copyProgress(group, topic.topicId());
+    }
+
+    private boolean hasStart(String group, TopicView topic) {
+        return progressOf(group, topic).values().stream().anyMatch(QueueProgress::fixesTopicStart);
     }
 
     /** The periodic copy could arrive after the first attempts have been counted. */
@@ -139,12 +160,13 @@ public final class ShareHost {
     }
 
     /**
-     * Makes a consumer group without a position in the topic start at the first messages that were stored at or after a time.
+     * Makes a consumer group that has not read the topic start at the first messages that were stored at or after a time. A queue
+     * whose offset was reset keeps it.
      *
      * @return a future of whether it has a committed position
      */
     public CompletableFuture<Boolean> start(String group, TopicView topic, long sinceMillis) {
-        if (context.groupTable().hasPosition(group, topic.topicId())) {
+        if (hasStart(group, topic)) {
             return CompletableFuture.completedFuture(true);
         }
         var stored = new CompletableFuture<Boolean>();
@@ -164,7 +186,7 @@ public final class ShareHost {
         stored.complete(false);
     }
 
-    /** The records of an open transaction count as new. */
+    /** As in Kafka, an open transaction does not move the start, so only its later records are delivered. */
     private List<Long> offsetsAt(TopicView topic, long sinceMillis) {
         QueueMessageSource queues = context.queueMessages();
         List<Long> offsets = new ArrayList<>();
@@ -172,14 +194,14 @@ public final class ShareHost {
             long offset = sinceMillis == 0
                     ? queues.minOffset(topic.topicId(), queueId)
                     : queues.offsetAt(topic.topicId(), queueId, sinceMillis);
-            offsets.add(Math.min(offset, queues.stableOffset(topic.topicId(), queueId)));
+            offsets.add(offset);
         }
         return offsets;
     }
 
     /** Suspends delivery, because a request would otherwise choose another start before this one is applied. */
     private void store(String group, TopicView topic, List<Long> offsets, CompletableFuture<Boolean> stored) {
-        if (context.groupTable().hasPosition(group, topic.topicId())) {
+        if (hasStart(group, topic)) {
             stored.complete(true);
             return;
         }
@@ -187,11 +209,14 @@ public final class ShareHost {
         var key = new GroupTopicKey(group, topic.topicId());
         boolean hasSuspended = term.suspend(key);
         term.ensureGroup(group);
+        Map<Integer, QueueProgress> known = progressOf(group, topic);
         for (int queueId = 0; queueId < offsets.size(); queueId++) {
+            long start = known.getOrDefault(queueId, new QueueProgress())
+                    .resumeOffset()
+                    .orElse(offsets.get(queueId));
             context.replicator()
                     .enqueueUrgently(
-                            new GroupQueueKey(group, topic.topicId(), queueId),
-                            new ProgressChange.Opened(offsets.get(queueId)));
+                            new GroupQueueKey(group, topic.topicId(), queueId), new ProgressChange.Opened(start));
         }
         progress.onCommit(outcome -> {
             if (hasSuspended) {
