@@ -73,14 +73,13 @@ final class CutOver {
             plan = earlier.isPresent()
                     ? planner.planResumption(state, earlier.get())
                     : planner.plan(state, topics, ignoredGroups);
-            migration.requireMatching(plan.copies());
             prepare(plan.stored().record());
             requireRoomForPendingMessages(plan);
             confirmation.accept(plan);
             if (earlier.isEmpty()) {
                 catchUp(plan.copies());
             }
-            new CutOverProof(migration, plan.stored().record()).requireSameQueuesInRocketMq(plan.copies());
+            migration.requireMatching(plan.copies());
         } catch (SourceException | CommandFailure e) {
             throw earlier.isPresent()
                     ? withAdvice(e, stillSealedText(earlier.get().record()))
@@ -193,7 +192,8 @@ final class CutOver {
         Workers.pause(Duration.ofNanos(sendsEndNanos - System.nanoTime()));
         proof.requireNoConsumers();
         proof.requireRoom(state.copiesOf(topics));
-        proof.requireSameQueuesInRocketMq(state.copiesOf(topics));
+        // The saved settings and the recorded ends cover only the queues of the copies.
+        migration.requireMatching(state.copiesOf(topics));
         return openTransactions(stored.record()).isEmpty()
                 && !proof.hasLateSend()
                 && SourceOffsets.read(migration.source(), topics::contains).equals(read)

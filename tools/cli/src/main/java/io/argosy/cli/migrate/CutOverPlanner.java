@@ -84,7 +84,7 @@ record CutOverPlanner(Migration migration) {
         } while (groups.size() > groupCount);
 
         List<TopicCopy> copies = state.copiesOf(topics);
-        CommandFailure.rejectIfPresent(source.queueChangesSince(copies).stream().findFirst());
+        migration.requireMatching(copies);
         copies.forEach(copy -> requireNoObstacle(copy, source));
         var record = new CutOverRecord(
                 UUID.randomUUID().toString(),
@@ -100,7 +100,9 @@ record CutOverPlanner(Migration migration) {
     /** Repeats the checks of a cut-over that has stopped before its point of no return. */
     Plan planResumption(MigrationState state, StoredCutOver stored) {
         List<String> topics = stored.record().topics();
-        return check(stored, state.copiesOf(topics), SourceOffsets.read(migration.source(), topics::contains));
+        List<TopicCopy> copies = state.copiesOf(topics);
+        migration.requireMatching(copies);
+        return check(stored, copies, SourceOffsets.read(migration.source(), topics::contains));
     }
 
     /** A consumer that has committed nothing, such as a broadcasting one, is known only while it is connected. */
@@ -169,7 +171,6 @@ record CutOverPlanner(Migration migration) {
                         + " 'argosy migrate rocketmq follow' catch up first");
         Workers.forEach(queues, queue -> {
             SourceBroker.Bounds source = Objects.requireNonNull(bounds.get(queue.origin()));
-            CommandFailure.rejectIfPresent(queue.mismatchWith(source));
             proof.requireFifoQueueDrained(queue, offsets, source.end());
             requireRetention(queue, record.groups(), offsets, source.end());
         });

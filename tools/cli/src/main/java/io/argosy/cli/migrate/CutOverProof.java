@@ -52,12 +52,6 @@ record CutOverProof(Migration migration, CutOverRecord record) {
         });
     }
 
-    /** The saved settings and the recorded ends cover only the queues of the copies. */
-    void requireSameQueuesInRocketMq(List<TopicCopy> copies) {
-        CommandFailure.rejectIfPresent(SourceTopics.of(migration.source()).queueChangesSince(copies).stream()
-                .findFirst());
-    }
-
     /** Producers must find the same queues as in RocketMQ, and no others. */
     void requireCopiesUnchanged(List<TopicCopy> copies) {
         Map<String, List<TargetTopic>> partsByTopic =

@@ -144,11 +144,7 @@ public record SourceTopics(SourceCluster source, Map<String, NavigableMap<String
         return definition.build();
     }
 
-    /** Returns a sentence with the remedy for each topic whose brokers or queue counts differ from its copy. A seal is no difference. */
-    List<String> queueChangesSince(List<TopicCopy> copies) {
-        return copies.stream().flatMap(copy -> queueChangeSince(copy).stream()).toList();
-    }
-
+    /** Returns a sentence with the remedy if the topic's brokers or queue counts differ from its copy. A seal is no difference. */
     Optional<String> queueChangeSince(TopicCopy copy) {
         Map<String, Integer> copied = new TreeMap<>();
         copy.layout().segments().forEach(segment -> copied.put(segment.broker(), segment.queueCount()));
