@@ -14,7 +14,6 @@ import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.cli.migrate.source.SystemTopics;
 import io.argosy.proto.v1.CreateTopicRequest;
-import io.argosy.proto.v1.DescribeImportsResponse;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
@@ -120,15 +119,14 @@ final class PendingImport {
     }
 
     private void requireRoom(String brokerGroup, LongSummaryStatistics sizes) {
-        DescribeImportsResponse limits = migration.target().pendingLimits(brokerGroup);
-        if (sizes.getCount() > limits.getPendingMessagesAvailable()
-                || sizes.getSum() > limits.getPendingBytesAvailable()) {
+        TargetCluster.PendingLimits limits = migration.target().pendingLimits(brokerGroup);
+        if (sizes.getCount() > limits.messages() || sizes.getSum() > limits.bytes()) {
             throw CommandFailure.failed(
                     "RocketMQ has " + TextFormatting.formatCount(sizes.getCount(), "delayed message")
                             + " of " + TextFormatting.formatSize(sizes.getSum()) + " for broker group " + brokerGroup
                             + ", which has room for "
-                            + TextFormatting.formatCount(limits.getPendingMessagesAvailable(), "message") + " of "
-                            + TextFormatting.formatSize(limits.getPendingBytesAvailable())
+                            + TextFormatting.formatCount(limits.messages(), "message") + " of "
+                            + TextFormatting.formatSize(limits.bytes())
                             + ". A cut-over may fill an eighth of the storage limit; add disk space or raise raft.maxBytes, or wait until some are delivered");
         }
     }

@@ -40,6 +40,9 @@ import java.util.function.Supplier;
 /** The requests of a migration to Argosy. Each is safe to repeat, and is retried through a change of leader. Thread-safe. */
 final class TargetCluster {
 
+    /** The further delayed messages that a broker group accepts for any topic, and their total size. */
+    record PendingLimits(long messages, long bytes) {}
+
     private final AdminClient admin;
     private volatile Map<String, Group> groups = Map.of();
 
@@ -71,9 +74,10 @@ final class TargetCluster {
         return describe(brokerGroup, List.of(name)).stream().findFirst();
     }
 
-    /** Returns a response whose limits on pending messages are those of the broker group. */
-    DescribeImportsResponse pendingLimits(String brokerGroup) {
-        return call(brokerGroup, stub -> stub.describeImports(DescribeImportsRequest.getDefaultInstance()));
+    PendingLimits pendingLimits(String brokerGroup) {
+        DescribeImportsResponse response =
+                call(brokerGroup, stub -> stub.describeImports(DescribeImportsRequest.getDefaultInstance()));
+        return new PendingLimits(response.getPendingMessagesAvailable(), response.getPendingBytesAvailable());
     }
 
     /** Returns the storage limits of the namespaces, and their use in each broker group. */
