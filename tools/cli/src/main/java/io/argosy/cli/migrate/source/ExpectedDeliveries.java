@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 
 /**
@@ -22,16 +23,12 @@ final class ExpectedDeliveries {
     /** Store times can fall within a queue, and the replicas' clocks can differ. */
     private static final long STORE_TIME_SLACK_MILLIS = 2_000;
 
-    /** A born time comes from the producer's clock. */
-    private static final long BORN_TIME_SLACK_MILLIS = 60_000;
-
-    private static final int FIRST_STEP = 32;
-    private static final int STEP_MAX = 2048;
+    private record Waiting(PendingItem item, long earliestMillis) {}
 
     private final RocketMqBroker broker;
     private final GroupTopics groupTopics;
     private final Map<SourceQueue, Long> ends;
-    private final Map<Long, List<PendingItem>> waiting = new HashMap<>();
+    private final Map<Long, List<Waiting>> waiting = new HashMap<>();
     private final Map<String, Long> earliestByDestination = new HashMap<>();
     private final LongStream.Builder identities = LongStream.builder();
     private long[] sortedIdentities = {};
@@ -63,7 +60,7 @@ final class ExpectedDeliveries {
 
     /** @param earliestMillis the time before which RocketMQ does not deliver the message */
     void expect(SourceQueue destination, long identity, long earliestMillis, PendingItem item) {
-        waiting.computeIfAbsent(identity, unknown -> new ArrayList<>(1)).add(item);
+        waiting.computeIfAbsent(identity, unknown -> new ArrayList<>(1)).add(new Waiting(item, earliestMillis));
         earliestByDestination.merge(destinationOf(destination), earliestMillis, Math::min);
         tolerate(identity);
     }
@@ -82,41 +79,31 @@ final class ExpectedDeliveries {
                 readBackwards(queue, earliest - STORE_TIME_SLACK_MILLIS, record -> removeDelivered(queue, record));
             }
         }
-        List<PendingItem> undelivered =
-                waiting.values().stream().flatMap(List::stream).toList();
+        List<PendingItem> undelivered = waiting.values().stream()
+                .flatMap(List::stream)
+                .map(Waiting::item)
+                .toList();
         waiting.clear();
         return undelivered;
     }
 
     private void removeDelivered(SourceQueue queue, StoredRemotingMessage record) {
-        List<PendingItem> items = waiting.getOrDefault(identityIn(queue, record, record.properties()), List.of());
+        List<Waiting> candidates = waiting.getOrDefault(identityIn(queue, record, record.properties()), List.of());
         // An unacknowledged POP retry returns to its own queue, so a record there is the delivery of the one before it.
-        items.stream()
-                .filter(item -> !item.storedIn().equals(queue) || item.storedOffset() < record.queueOffset())
-                .max(Comparator.comparingLong(item -> item.storedIn().equals(queue) ? item.storedOffset() : -1))
-                .ifPresent(items::remove);
+        ToLongFunction<Waiting> offsetInQueue =
+                each -> each.item.storedIn().equals(queue) ? each.item.storedOffset() : -1;
+        candidates.stream()
+                // One master's clock makes a message due and stamps its delivery, so an earlier record is an identical
+                // message.
+                .filter(each -> each.earliestMillis <= record.storeMillis())
+                .filter(each -> offsetInQueue.applyAsLong(each) < record.queueOffset())
+                .max(Comparator.comparingLong(offsetInQueue).thenComparingLong(Waiting::earliestMillis))
+                .ifPresent(candidates::remove);
     }
 
     /** Visits at least the records below the recorded end that were stored at or after the time. */
     private void readBackwards(SourceQueue queue, long fromMillis, Consumer<StoredRemotingMessage> visitor) {
-        long start = broker.bounds(queue).start();
-        long end = ends.getOrDefault(queue, 0L);
-        boolean reached = false;
-        for (int step = FIRST_STEP; end > start && !reached; step = Math.min(4 * step, STEP_MAX)) {
-            long first = Math.max(start, end - step);
-            LongStream.Builder storeTimes = LongStream.builder();
-            broker.reader()
-                    .scan(
-                            queue,
-                            first,
-                            end,
-                            visitor.andThen(record -> storeTimes.add(record.storeMillis())),
-                            (at, gap) -> {
-                                // The copy has reported this gap. If it hides a delivery, the message stays pending.
-                            });
-            reached = storeTimes.build().max().orElse(Long.MAX_VALUE) < fromMillis;
-            end = first;
-        }
+        broker.reader().scanSince(queue, fromMillis, ends.getOrDefault(queue, 0L), visitor);
     }
 
     List<UnexpectedArrival> unexpectedArrivals() {
@@ -147,7 +134,7 @@ final class ExpectedDeliveries {
                             if (Arrays.binarySearch(sortedIdentities, identity) < 0) {
                                 unknown.computeIfAbsent(identity, first -> new ArrayList<>())
                                         .add(new UnexpectedArrival(queue, record.queueOffset(), record.id()));
-                                bornTimes.add(Math.min(record.bornMillis(), record.storeMillis()));
+                                bornTimes.add(MessageIdentity.earliestCopyMillis(record));
                             }
                         },
                         (at, gap) ->
@@ -157,9 +144,7 @@ final class ExpectedDeliveries {
                 .build()
                 .min()
                 .ifPresent(born -> readBackwards(
-                        queue,
-                        born - BORN_TIME_SLACK_MILLIS,
-                        record -> unknown.remove(identityIn(queue, record, record.properties()))));
+                        queue, born, record -> unknown.remove(identityIn(queue, record, record.properties()))));
         unknown.values().forEach(arrivals::addAll);
         arrivals.sort(Comparator.comparingLong(UnexpectedArrival::offset));
         return arrivals;

@@ -20,7 +20,15 @@ final class MessageIdentity {
 
     private static final int BODY_CHECKSUM_POSITION = 8;
 
+    /** A born time comes from the producer's clock. */
+    private static final long BORN_TIME_SLACK_MILLIS = 60_000;
+
     private MessageIdentity() {}
+
+    /** Returns a time before which RocketMQ has stored no copy of the message. */
+    static long earliestCopyMillis(StoredRemotingMessage record) {
+        return Math.min(record.bornMillis(), record.storeMillis()) - BORN_TIME_SLACK_MILLIS;
+    }
 
     /** @param destination names the queue or queues to which RocketMQ delivers the message */
     static long of(String destination, StoredRemotingMessage record, Map<String, String> properties) {

@@ -25,6 +25,7 @@ final class QueueReader {
     private static final long READ_BYTES = 4 << 20;
 
     private static final int SCAN_COUNT = 2048;
+    private static final int FIRST_BACKWARD_COUNT = 32;
 
     private final BrokerChannel channel;
 
@@ -101,6 +102,22 @@ final class QueueReader {
                 onGap.accept(queue, gap.get());
                 next = gap.get().nextOffset();
             }
+        }
+    }
+
+    /** Visits at least the readable records below {@code end} that were stored at or after the time, in no particular order. */
+    void scanSince(SourceQueue queue, long fromMillis, long end, Consumer<StoredRemotingMessage> visitor) {
+        long start = bounds(queue).start();
+        long next = end;
+        boolean reached = false;
+        for (int step = FIRST_BACKWARD_COUNT; next > start && !reached; step = Math.min(4 * step, SCAN_COUNT)) {
+            long first = Math.max(start, next - step);
+            LongStream.Builder storeTimes = LongStream.builder();
+            scan(queue, first, next, visitor.andThen(record -> storeTimes.add(record.storeMillis())), (at, gap) -> {
+                // If a gap hides a delivery or an outcome, the message stays pending.
+            });
+            reached = storeTimes.build().max().orElse(Long.MAX_VALUE) < fromMillis;
+            next = first;
         }
     }
 

@@ -115,6 +115,23 @@ final class PendingMessagesTest {
         assertThat(scan.items()).extracting(PendingItem::sortKey).doesNotHaveDuplicates();
     }
 
+    @Test
+    void earlierDeliveryOfAnIdenticalMessageHidesNoWaitingOne() {
+        for (long storeMillis : List.of(100_000L, 101_000L)) {
+            store(TEN_SECONDS, "retry", storeMillis, "REAL_TOPIC=%RETRY%workers", "REAL_QID=0", "RETRY_TOPIC=jobs");
+            delay("delayed", storeMillis);
+        }
+        store(RETRIES, "retry", 110_001, "RETRY_TOPIC=jobs");
+        store(JOBS, "delayed", 110_001);
+        rocketMq.setDelayOffset(2, 2);
+        rocketMq.commitOffset("workers", RETRIES, 1);
+        store(JOBS, "timer", 110_001);
+        timer("timer", 500_000, "TAGS=a");
+
+        assertThat(describe(cutOver()))
+                .containsExactly("DELAYED jobs 0  delayed", "RETRY jobs -1 workers retry", "TIMER jobs 0  timer");
+    }
+
     /** RocketMQ's issues 7991 and 9945: a recall can precede a rolled copy, and its key has two formats. */
     @Test
     void recallCancelsItsTimerInAnyOrderAndWithBothKeys() {
@@ -289,26 +306,58 @@ final class PendingMessagesTest {
         for (int i = 0; i < 1000; i++) {
             half("history-" + i);
         }
-        half("copied");
-        half("copied");
         half("committed");
         half("open");
-        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1001);
-        assertThat(openIds()).containsExactly("copied", "committed", "open");
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1000);
+        assertThat(openIds()).containsExactly("committed", "open");
 
-        store(TRANSACTION_OUTCOMES, "1000,1002,", 1);
+        store(TRANSACTION_OUTCOMES, "999,1000,", 1);
         assertThat(openIds()).containsExactly("open");
 
         // The checker has given up.
-        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1004);
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1002);
         assertThat(openIds()).isEmpty();
         assertThat(rocketMq.requests())
                 .filteredOn(request -> request.code() == 11)
-                .hasSize(3);
+                .hasSize(2);
+    }
+
+    @Test
+    void outcomeOfAHalfMessageEndsItsCopy() {
+        half("copied");
+        copyOfHalf("copied", 1);
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 1);
+        assertThat(openIds()).containsExactly("copied");
+
+        store(TRANSACTION_OUTCOMES, "0,", 1);
+
+        assertThat(openIds()).isEmpty();
+    }
+
+    /** The checker passes an outcome that names an offset below its own, and keeps copying the half message. */
+    @Test
+    void outcomeThatTheCheckerHasPassedEndsTheLaterCopies() {
+        List<String> ids = List.of("by-original", "by-copy", "open");
+        ids.forEach(this::half);
+        ids.forEach(id -> copyOfHalf(id, 30_000));
+        store(TRANSACTION_OUTCOMES, "0,4,", 40_000);
+        for (int i = 0; i < 200; i++) {
+            store(HALF_MESSAGES, "history-" + i, 59_000, "REAL_TOPIC=jobs", "REAL_QID=0");
+            store(TRANSACTION_OUTCOMES, (6 + i) + ",", 59_000);
+        }
+        ids.forEach(id -> copyOfHalf(id, 60_000));
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, HALF_MESSAGES, 206);
+        rocketMq.commitOffset(SystemTopics.TRANSACTION_GROUP, TRANSACTION_OUTCOMES, 201);
+
+        assertThat(openIds()).containsExactly("open");
     }
 
     private void half(String body) {
         store(HALF_MESSAGES, body, 1, "REAL_TOPIC=jobs", "REAL_QID=0");
+    }
+
+    private void copyOfHalf(String body, long storeMillis) {
+        store(HALF_MESSAGES, body, storeMillis, "REAL_TOPIC=jobs", "REAL_QID=0", "TRANSACTION_CHECK_TIMES=1");
     }
 
     private List<String> openIds() {
