@@ -138,7 +138,8 @@ public final class ConsumeService implements AutoCloseable {
         ReplicatedState state = collaborators.state;
         LeaseContext leases = leaseContext(dependencies, config, queueMessages, loop);
         term = new LeaderSubscriptions(leases, this::onAttemptsExhausted, this::onExpired, this::onStoppedServing);
-        mover = new DeadLetterMover(leases, term, dependencies.dlqRetention, collaborators.deadLetterGate);
+        mover = new DeadLetterMover(
+                leases, term, dependencies.dlqRetention, collaborators.deadLetterGate, dependencies.features);
         expiredMover = new ExpiredMessageMover(mover);
         maintenance = new LeaseMaintenance(leases, term);
         records = new ConsumerMetadataReplicator(

@@ -83,7 +83,9 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 stored.offset(),
                 RedriveJob.destination(group, message),
                 (int) numericProperty(message, DeadLetterProperties.ORIGIN_QUEUE),
-                numericProperty(message, DeadLetterProperties.ORIGIN_OFFSET),
+                deadLetters.isImported(message)
+                        ? DeadLetterProperties.IMPORTED_ORIGIN_OFFSET
+                        : numericProperty(message, DeadLetterProperties.ORIGIN_OFFSET),
                 message.messageGroup());
     }
 

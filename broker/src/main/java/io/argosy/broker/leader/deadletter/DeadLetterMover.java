@@ -24,6 +24,7 @@ import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -47,6 +48,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -153,13 +155,19 @@ public final class DeadLetterMover {
     private final Duration retention;
     private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
     private final Supplier<WriteGate> gate;
+    private final Predicate<Feature> features;
     private int inFlight;
     private long lastLogNanos;
 
     /** @param gate keeps messages from being moved to a dead-letter queue that rejects sends */
     public DeadLetterMover(
-            LeaseContext leases, LeaderSubscriptions term, Duration retention, Supplier<WriteGate> gate) {
+            LeaseContext leases,
+            LeaderSubscriptions term,
+            Duration retention,
+            Supplier<WriteGate> gate,
+            Predicate<Feature> features) {
         this.gate = gate;
+        this.features = features;
         this.leases = leases;
         this.term = term;
         this.retention = retention;
@@ -414,20 +422,27 @@ public final class DeadLetterMover {
     /** Removes the dead-letter properties, and increments the redrive count. A non-numeric count is treated as 0. */
     private ConditionalEnqueue redriveCommand(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
         int queueId = redriveQueueOf(origin, deadLetter);
+        // In RocketMQ, an imported message was for one consumer group, whose consumers could also forge its origin.
+        boolean isForOneGroup = move.mode == MoveMode.REDRIVE_TO_GROUP || isImported(deadLetter);
         deadLetter.putProperty(REDRIVE_COUNT, Integer.toString(numericProperty(deadLetter, REDRIVE_COUNT) + 1));
         DeadLetterProperties.PROPERTIES_REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
         deadLetter.markRedriven(origin.name());
-        return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
+        return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter, isForOneGroup);
     }
 
-    private static int redriveQueueOf(TopicView origin, EditableMessage deadLetter) {
+    /** Returns whether a migration has copied the dead-letter message from RocketMQ, which records no origin queue. */
+    boolean isImported(EditableMessage deadLetter) {
+        return features.test(Feature.IMPORT)
+                && !deadLetter.property(ORIGIN_MESSAGE_ID, "").isEmpty()
+                && deadLetter.property(ORIGIN_QUEUE, "").isEmpty();
+    }
+
+    private int redriveQueueOf(TopicView origin, EditableMessage deadLetter) {
         // Consumers read only queue 0 of a retry topic.
         if (ResourceNames.isRetryTopic(origin.name())) {
             return 0;
         }
-        // A dead letter that was imported from RocketMQ has no queue.
-        if (deadLetter.property(ORIGIN_QUEUE, "").isEmpty()
-                && !deadLetter.messageGroup().isEmpty()) {
+        if (isImported(deadLetter) && !deadLetter.messageGroup().isEmpty()) {
             return origin.queueOfMessageGroup(BytesHash.ofTag(deadLetter.messageGroup()));
         }
         return numericProperty(deadLetter, ORIGIN_QUEUE);
@@ -449,7 +464,7 @@ public final class DeadLetterMover {
                 .putProperty(ORIGIN_MESSAGE_ID, deadLetter.id())
                 .putProperty(ORIGIN_OFFSET, Long.toString(move.offset))
                 .markDeadLettered(deadLetters.name(), topic);
-        return enqueueCommand(move, deadLetters, 0, deadLetter);
+        return enqueueCommand(move, deadLetters, 0, deadLetter, /* isForOneGroup= */ false);
     }
 
     /** Returns the dead-letter properties that are the same for all messages of a lease. */
@@ -466,7 +481,8 @@ public final class DeadLetterMover {
         return properties;
     }
 
-    private ConditionalEnqueue enqueueCommand(MoveRequest move, TopicView to, int queueId, EditableMessage message) {
+    private ConditionalEnqueue enqueueCommand(
+            MoveRequest move, TopicView to, int queueId, EditableMessage message, boolean isForOneGroup) {
         ByteBuffer bytes = message.serialize();
         String tag = message.tag();
         long nowMillis = leases.clock().millis();
@@ -476,7 +492,7 @@ public final class DeadLetterMover {
                 .build();
         ConditionalEnqueue.LeasedMessage source = new ConditionalEnqueue.LeasedMessage(
                 move.queue.group(), move.queue.topicId(), move.queue.queueId(), move.offset, move.lease.receiptNonce());
-        if (move.mode == MoveMode.REDRIVE_TO_GROUP) {
+        if (isForOneGroup) {
             return new ConditionalEnqueue(
                     nowMillis, new ConditionalEnqueue.RedriveToGroup(dlqOwnerGroup(move), source), batch);
         }

@@ -28,6 +28,12 @@ public final class DeadLetterProperties {
     public static final String ORIGIN_OFFSET = "DLQ_ORIGIN_OFFSET";
 
     /**
+     * The origin offset with which a message that was imported from RocketMQ is listed. Such a message has no
+     * {@link #ORIGIN_OFFSET}, and is always redriven only to its consumer group.
+     */
+    public static final long IMPORTED_ORIGIN_OFFSET = -1;
+
+    /**
      * The property that names the retry topic through which a dead-letter message came, if any. When an operator
      * republishes such a message, it goes back to that retry topic. It must not go to its original topic, because
      * consumers can write to their retry topic and could have forged the message.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.cli.migrate.source.PendingItem.Kind;
 import io.argosy.cli.migrate.source.SystemTopics;
+import io.argosy.client.QueueRef;
 import io.argosy.server.remoting.RemotingProperties;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -18,6 +19,10 @@ final class ImportedDeadLettersTest extends MigrationFixture {
 
     private void awaitDeadLetters(String brokerGroup, int count) {
         awaitEndOffset(SystemTopics.deadLetterTopic(group), brokerGroup, 0, count);
+    }
+
+    private List<String> redriven(String name, String brokerGroup, int queueId) {
+        return bodiesOf(read(site, new QueueRef(name, brokerGroup, queueId), group));
     }
 
     @Test
@@ -44,6 +49,25 @@ final class ImportedDeadLettersTest extends MigrationFixture {
     }
 
     @Test
+    void plainRedriveReachesNoOtherConsumerGroup() {
+        String other = topic + "-audit";
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        a().commit(other, topic, 0, 0);
+        addPending(Kind.POP_UNACKNOWLEDGED, topic, "received");
+        addPending(Kind.DEAD_LETTER, topic, "dead");
+        follow();
+        cutOver();
+        awaitDeadLetters("g1", 2);
+
+        String summary = site.run("dlq redrive", group).assertSucceeded().out();
+        site.run("produce -m last", topic).assertSucceeded();
+
+        site.run("consume --count 1 --group", other, topic).assertOutContains("last");
+        assertThat(site.run("consume --count 3 --group", group, topic).out()).contains("received", "dead", "last");
+        assertThat(summary).doesNotContain(other);
+    }
+
+    @Test
     void deadLetterIsStoredInTheBrokerGroupOfItsTopic() {
         String other = "z-" + topic;
         a().create(topic, 1).commit(group, topic, 0, 0);
@@ -60,8 +84,8 @@ final class ImportedDeadLettersTest extends MigrationFixture {
 
         site.run("dlq redrive", group).assertSucceeded();
 
-        assertThat(bodies(topic, "g1", 0)).containsExactly("first");
-        assertThat(bodies(other, "g2", 0)).containsExactly("retried", "dead");
+        assertThat(redriven(topic, "g1", 0)).containsExactly("first");
+        assertThat(redriven(other, "g2", 0)).containsExactly("retried", "dead");
         site.run("topic delete --permanent --yes", other).assertSucceeded();
         assertThat(verify().problems()).isEmpty();
     }
@@ -105,12 +129,14 @@ final class ImportedDeadLettersTest extends MigrationFixture {
                 .assertSucceeded());
 
         List<List<String>> queues = IntStream.range(0, 4)
-                .mapToObj(queueId -> bodies(topic, "g1", queueId))
+                .mapToObj(queueId -> redriven(topic, "g1", queueId))
                 .toList();
         for (String key : keys) {
             assertThat(queues).anySatisfy(queue -> assertThat(queue).containsSubsequence(key + "-old", key + "-new"));
         }
-        assertThat(site.run("consume --until-end -o jsonl", topic).out().lines())
+        assertThat(site.run("consume --until-end -o jsonl --group", group, topic)
+                        .out()
+                        .lines())
                 .hasSize(2 * keys.size())
                 .allMatch(line -> line.contains("\"messageGroup\""));
     }

@@ -129,10 +129,13 @@ abstract class MigrationFixture {
     }
 
     static List<ReceivedMessage> read(Site cluster, QueueRef queue) {
+        return read(cluster, queue, "reader-" + NAME_COUNT.incrementAndGet());
+    }
+
+    static List<ReceivedMessage> read(Site cluster, QueueRef queue, String consumerGroup) {
         List<ReceivedMessage> messages = new ArrayList<>();
         try (ArgosyClient client = cluster.client();
-                PullConsumer consumer = client.pullConsumer("reader-" + NAME_COUNT.incrementAndGet())
-                        .build()) {
+                PullConsumer consumer = client.pullConsumer(consumerGroup).build()) {
             long end = consumer.endOffset(queue);
             consumer.assign(queue, consumer.beginningOffset(queue));
             await().pollInSameThread().pollDelay(Duration.ZERO).until(() -> {
@@ -147,7 +150,11 @@ abstract class MigrationFixture {
     }
 
     List<String> bodies(String name, String brokerGroup, int queueId) {
-        return read(name, brokerGroup, queueId).stream()
+        return bodiesOf(read(name, brokerGroup, queueId));
+    }
+
+    static List<String> bodiesOf(List<ReceivedMessage> messages) {
+        return messages.stream()
                 .map(message -> new String(message.body(), UTF_8))
                 .toList();
     }

@@ -21,8 +21,9 @@ import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -59,13 +60,17 @@ public record RedriveDeadLetters(
         // Redrive one broker group at a time, because --rate limits the total rate.
         for (GroupResult<RedriveOrderIterator> part : parts) {
             RedriveOrderIterator deadLetters = part.response();
-            Set<String> topics = new HashSet<>();
+            Map<String, List<String>> otherGroupsByTopic = new HashMap<>();
             for (List<DeadLetter> next = deadLetters.next(); !next.isEmpty(); next = deadLetters.next()) {
                 for (DeadLetter deadLetter : next) {
                     if (ResourceNames.isRetryTopic(deadLetter.getOriginTopic())) {
                         retried++;
-                    } else if (topics.add(deadLetter.getOriginTopic())) {
-                        otherGroups.addAll(checkOrigin(admin, fanOut, part.group(), deadLetter.getOriginTopic()));
+                        continue;
+                    }
+                    List<String> others = otherGroupsByTopic.computeIfAbsent(
+                            deadLetter.getOriginTopic(), topic -> checkOrigin(admin, fanOut, part.group(), topic));
+                    if (deadLetter.getOriginOffset() != DeadLetterProperties.IMPORTED_ORIGIN_OFFSET) {
+                        otherGroups.addAll(others);
                     }
                 }
                 count += dryRun ? next.size() : redrive(admin, part.group(), next);
