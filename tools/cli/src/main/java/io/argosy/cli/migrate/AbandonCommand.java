@@ -2,14 +2,19 @@ package io.argosy.cli.migrate;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.cli.basics.ConfirmationOption;
 import io.argosy.cli.migrate.source.RocketMqCluster;
 import io.argosy.cli.migrate.source.SourceCluster;
+import io.argosy.cli.migrate.source.SourceException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -55,13 +60,13 @@ final class AbandonCommand extends MigrationCommand {
             }
             unsealed.addAll(cutOver.record().topics());
         }
-        if (keepsCopies) {
-            requireUnsealed(
-                    target,
-                    state.remainingCopiesOf(topics).stream()
-                            .filter(copy -> !unsealed.contains(copy.name()))
-                            .toList());
-        } else {
+        requireUnsealed(
+                target,
+                topics.stream()
+                        .filter(topic -> !unsealed.contains(topic))
+                        .flatMap(topic -> state.layoutOf(topic).stream())
+                        .toList());
+        if (!keepsCopies) {
             Rollback.deleteCopies(target, topics);
         }
         ObjectNode body = JsonDocuments.newObject();
@@ -79,12 +84,25 @@ final class AbandonCommand extends MigrationCommand {
         return CliExitCodes.OK;
     }
 
-    private void requireUnsealed(TargetCluster target, List<TopicCopy> copies) {
-        if (!copies.isEmpty()) {
-            try (SourceCluster from = openSourceOf(copies)) {
-                new Rollback(migration(from, target, /* bytesPerSecond= */ 0, new SkipPolicy()))
-                        .requireUnsealed(copies);
+    private void requireUnsealed(TargetCluster target, List<CopyLayout> layouts) {
+        Map<List<String>, List<CopyLayout>> bySource = layouts.stream()
+                .collect(Collectors.groupingBy(layout -> List.of(layout.nameServers(), layout.cluster())));
+        for (List<CopyLayout> ofOneSource : bySource.values()) {
+            List<String> names = ofOneSource.stream().map(CopyLayout::topic).toList();
+            readTopics(ofOneSource.get(0)).ifPresent(found -> UnrecordedSeal.requireNone(found, target, names));
+        }
+    }
+
+    /** A copy must be deletable after RocketMQ is shut down, so a failure is then only a warning. */
+    private Optional<SourceTopics> readTopics(CopyLayout layout) {
+        try (SourceCluster from = openSourceOf(layout)) {
+            return Optional.of(SourceTopics.of(from));
+        } catch (SourceException | CommandFailure e) {
+            if (keepsCopies || Thread.currentThread().isInterrupted()) {
+                throw e;
             }
+            connection.printNote("warning: cannot check whether RocketMQ is sealed: " + e.getMessage());
+            return Optional.empty();
         }
     }
 }

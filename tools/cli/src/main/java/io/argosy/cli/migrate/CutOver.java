@@ -71,7 +71,7 @@ final class CutOver {
         CutOverPlanner.Plan plan;
         try {
             plan = earlier.isPresent()
-                    ? planner.planResumption(state, earlier.get())
+                    ? planner.planResumption(state, earlier.get(), ignoredGroups)
                     : planner.plan(state, topics, ignoredGroups);
             prepare(plan.stored().record());
             requireRoomForPendingMessages(plan);
@@ -135,9 +135,8 @@ final class CutOver {
         try {
             stored.write(target, stored.record().withNewRunId().withPhase(Phase.SEALING));
             long sealNanos = System.nanoTime();
-            SourceOffsets offsets = plan.offsets();
             for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-                if (trySealAndProve(stored, offsets)) {
+                if (trySealAndProve(plan)) {
                     return sealNanos;
                 }
                 migration.notes().accept("RocketMQ has changed during the proof, which is therefore repeated");
@@ -161,7 +160,8 @@ final class CutOver {
     }
 
     /** Returns false if RocketMQ has changed in a way that the recorded offsets may have missed. */
-    private boolean trySealAndProve(StoredCutOver stored, SourceOffsets earlierOffsets) {
+    private boolean trySealAndProve(CutOverPlanner.Plan plan) {
+        StoredCutOver stored = plan.stored();
         var seal = new SourceSeal(migration, stored.record());
         List<String> topics = stored.record().topics();
         Map<String, Long> epochs = seal.masterEpochs();
@@ -177,12 +177,13 @@ final class CutOver {
         stored.record().endOffsets().forEach((origin, end) -> limits.put(origin, new SourceBroker.Bounds(0, end)));
         copyUpTo(topics, limits);
         SourceOffsets read = SourceOffsets.read(migration.source(), topics::contains);
-        SourceOffsets offsets = earlierOffsets.followedBy(read, migration.notes());
+        SourceOffsets offsets = plan.offsets().followedBy(read, migration.notes());
         MigrationState state = target.state();
         if (!hasSameMasters.getAsBoolean()) {
             return false;
         }
         var proof = new CutOverProof(migration, stored.record());
+        proof.requireNoOtherGroups(offsets, plan.ignoredGroups());
         proof.requireCopiesComplete(state, offsets);
         copyConsumerOffsets(stored.record(), state.copiesOf(topics), offsets);
 
@@ -347,10 +348,9 @@ final class CutOver {
             Optional<Duration> sealedTime = sealNanos.stream()
                     .mapToObj(nanos -> Duration.ofNanos(System.nanoTime() - nanos))
                     .findFirst();
-            migration
-                    .notes()
-                    .accept("opened " + String.join(", ", record.topics()) + " in Argosy; switch the clients now");
-            long pendingCount = new PendingImport(migration, record, state.remainingCopiesOf(record.topics())).run();
+            List<TopicCopy> copies = state.remainingCopiesOf(record.topics());
+            noteOpening(record, copies.stream().map(TopicCopy::name).toList());
+            long pendingCount = new PendingImport(migration, record, copies).run();
             if (stored.phase() != Phase.DONE) {
                 // A process that has written meanwhile has finished too.
                 stored.tryWrite(target, record.withPhase(Phase.DONE));
@@ -360,6 +360,18 @@ final class CutOver {
             throw withAdvice(
                     e,
                     "The cut-over has passed its point of no return: keep RocketMQ running, and repeat the command.");
+        }
+    }
+
+    private void noteOpening(CutOverRecord record, List<String> opened) {
+        migration.notes().accept("opened " + String.join(", ", opened) + " in Argosy; switch the clients now");
+        for (String topic : record.topics()) {
+            if (!opened.contains(topic)) {
+                migration
+                        .notes()
+                        .accept("warning: topic " + topic + " was deleted in Argosy, and stays sealed in RocketMQ."
+                                + " If you need it, restore it with 'argosy topic undelete', and repeat the cut-over");
+            }
         }
     }
 

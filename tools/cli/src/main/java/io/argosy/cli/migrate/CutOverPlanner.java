@@ -8,10 +8,7 @@ import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.cli.migrate.source.SystemTopics;
-import io.argosy.proto.v1.TopicInfo;
-import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.wire.name.ShellQuoting;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,11 +28,13 @@ record CutOverPlanner(Migration migration) {
     /** A cut-over copies this many messages in a few seconds. */
     private static final long REMAINING_MAX = 100_000;
 
-    /** The time that consumers get for the messages that they have not read yet. */
-    private static final Duration READING_TIME = Duration.ofDays(1);
-
     /** A cut-over that has passed its checks. */
-    record Plan(StoredCutOver stored, List<TopicCopy> copies, SourceOffsets offsets, long remainingCount) {
+    record Plan(
+            StoredCutOver stored,
+            List<TopicCopy> copies,
+            SourceOffsets offsets,
+            Set<String> ignoredGroups,
+            long remainingCount) {
 
         String describe() {
             CutOverRecord record = stored.record();
@@ -63,6 +62,7 @@ record CutOverPlanner(Migration migration) {
     Plan plan(MigrationState state, List<String> requested, Set<String> ignoredGroups) {
         requested.forEach(state::requireCopyOf);
         SourceTopics source = SourceTopics.of(migration.source());
+        UnrecordedSeal.requireNone(source, migration.target(), requested);
         Set<String> applicationTopics = source.applicationTopics();
         SourceOffsets offsets = SourceOffsets.read(migration.source(), applicationTopics::contains);
         Map<String, Set<String>> topicsByGroup = subscriptions(offsets, applicationTopics);
@@ -94,15 +94,15 @@ record CutOverPlanner(Migration migration) {
                 List.copyOf(groups),
                 settingsToSeal(source, topics, groups),
                 Map.of());
-        return check(new StoredCutOver(copies.get(0).parts().get(0), record), copies, offsets);
+        return check(new StoredCutOver(copies.get(0).parts().get(0), record), copies, offsets, ignoredGroups);
     }
 
     /** Repeats the checks of a cut-over that has stopped before its point of no return. */
-    Plan planResumption(MigrationState state, StoredCutOver stored) {
+    Plan planResumption(MigrationState state, StoredCutOver stored, Set<String> ignoredGroups) {
         List<String> topics = stored.record().topics();
         List<TopicCopy> copies = state.copiesOf(topics);
         migration.requireMatching(copies);
-        return check(stored, copies, SourceOffsets.read(migration.source(), topics::contains));
+        return check(stored, copies, SourceOffsets.read(migration.source(), topics::contains), ignoredGroups);
     }
 
     /** A consumer that has committed nothing, such as a broadcasting one, is known only while it is connected. */
@@ -156,10 +156,11 @@ record CutOverPlanner(Migration migration) {
         return settings;
     }
 
-    private Plan check(StoredCutOver stored, List<TopicCopy> copies, SourceOffsets offsets) {
+    private Plan check(StoredCutOver stored, List<TopicCopy> copies, SourceOffsets offsets, Set<String> ignoredGroups) {
         CutOverRecord record = stored.record();
         var proof = new CutOverProof(migration, record);
         proof.requireNoConsumers();
+        proof.requireNoOtherGroups(offsets, ignoredGroups);
         proof.requireCopiesUnchanged(copies);
         List<QueueCopy> queues = TopicCopy.queuesOf(copies);
         Map<Origin, SourceBroker.Bounds> bounds = migration.sourceBounds(queues);
@@ -171,52 +172,9 @@ record CutOverPlanner(Migration migration) {
                         + " 'argosy migrate rocketmq follow' catch up first");
         Workers.forEach(queues, queue -> {
             SourceBroker.Bounds source = Objects.requireNonNull(bounds.get(queue.origin()));
-            proof.requireFifoQueueDrained(queue, offsets, source.end());
-            requireRetention(queue, record.groups(), offsets, source.end());
+            proof.requireUnreadMessagesSafe(queue, offsets, source.end());
         });
         proof.requireRoom(copies);
-        return new Plan(stored, copies, offsets, remaining);
-    }
-
-    /** The messages keep their store times, so the opening could delete unread ones at once. */
-    private void requireRetention(QueueCopy queue, List<String> groups, SourceOffsets offsets, long end) {
-        TopicInfo topic = queue.part().info();
-        for (String group : groups) {
-            long firstUnread = offsets.offsetIn(queue, group);
-            if (firstUnread >= end || !offsets.topicsOf(group).contains(topic.getName())) {
-                continue;
-            }
-            String alter = "'argosy topic alter " + ShellQuoting.quoteLastArgument(topic.getName());
-            CommandFailure.rejectIfPresent(
-                    topic.getRetentionBytes() != 0,
-                    "the size limit of topic " + topic.getName() + " could delete messages that consumer group " + group
-                            + " has not read; run " + alter
-                            + " --retention-bytes none', and set the limit after the cut-over");
-            List<StoredRemotingMessage> oldest =
-                    migration.read(queue.origin(), firstUnread, 1).messages();
-            long storeMillis = oldest.isEmpty()
-                    ? storeMillisOfCopy(queue, firstUnread)
-                    : oldest.get(0).storeMillis();
-            Duration needed = READING_TIME.plusMillis(migration.clock().millis() - storeMillis);
-            CommandFailure.rejectIfPresent(
-                    topic.getRetentionMillis() < needed.toMillis(),
-                    "the retention of topic " + topic.getName()
-                            + " would delete messages within a day that consumer group " + group + " has not read; run "
-                            + alter + " --retention " + (needed.toDays() + 1) + "d'");
-        }
-    }
-
-    /** RocketMQ can have deleted a message that the copy still has. */
-    private long storeMillisOfCopy(QueueCopy queue, long offset) {
-        return migration
-                .target()
-                .read(queue.part(), queue.queueId(), offset, SourceMessage.BATCH_COUNT_MAX)
-                .getRecordsList()
-                .stream()
-                .filter(record -> !record.isEmpty())
-                .map(record -> StoredRemotingMessage.decode(record.asReadOnlyByteBuffer())
-                        .storeMillis())
-                .findFirst()
-                .orElse(migration.clock().millis());
+        return new Plan(stored, copies, offsets, ignoredGroups, remaining);
     }
 }

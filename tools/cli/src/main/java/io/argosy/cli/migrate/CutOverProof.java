@@ -3,9 +3,13 @@ package io.argosy.cli.migrate;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.SourceBroker;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.wire.name.ShellQuoting;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +22,9 @@ record CutOverProof(Migration migration, CutOverRecord record) {
 
     /** The bits of a system flag that mark the message of a transaction. */
     private static final int TRANSACTION_FLAGS = 0xC;
+
+    /** The time that consumers get for the messages that they have not read yet. */
+    private static final Duration READING_TIME = Duration.ofDays(1);
 
     void requireNoConsumers() {
         requireNoConsumersInRocketMq();
@@ -79,18 +86,74 @@ record CutOverProof(Migration migration, CutOverRecord record) {
                 copies.stream().flatMap(copy -> copy.parts().stream()).toList(), migration.target()::requireRoom);
     }
 
-    /** Argosy chooses the queue of a message group by its own hash, so a new message could overtake an unread one. */
-    void requireFifoQueueDrained(QueueCopy queue, SourceOffsets offsets, long end) {
-        if (queue.part().info().getType() != TopicType.TOPIC_TYPE_FIFO) {
-            return;
-        }
-        for (String group : record.groups()) {
+    /** A consumer group that has begun to read since the plan would lose its offsets, retries and dead letters. */
+    void requireNoOtherGroups(SourceOffsets offsets, Set<String> ignoredGroups) {
+        for (String group : offsets.byGroup().keySet()) {
+            boolean isPlanned = record.groups().contains(group) || ignoredGroups.contains(group);
             CommandFailure.rejectIfPresent(
-                    offsets.topicsOf(group).contains(queue.part().name()) && offsets.offsetIn(queue, group) < end,
-                    "consumer group " + group + " has unread messages in " + queue.origin()
-                            + ". A FIFO topic keeps its order only"
-                            + " if it is drained: stop its producers, let the consumers finish, and then stop them");
+                    !isPlanned && !Collections.disjoint(offsets.topicsOf(group), record.topics()),
+                    "consumer group " + group
+                            + " also reads these topics, but is not in the plan. A new cut-over includes"
+                            + " it; to leave it in RocketMQ, pass --ignore-group "
+                            + ShellQuoting.quoteLastArgument(group));
         }
+    }
+
+    /** The opening must neither delete nor reorder the messages that a consumer group has not read. */
+    void requireUnreadMessagesSafe(QueueCopy queue, SourceOffsets offsets, long end) {
+        record.groups().stream()
+                .filter(group -> offsets.offsetIn(queue, group) < end
+                        && offsets.topicsOf(group).contains(queue.part().name()))
+                .min(Comparator.comparingLong(group -> offsets.offsetIn(queue, group)))
+                .ifPresent(slowest -> {
+                    requireNoFifoQueue(queue, slowest);
+                    requireRetention(queue, slowest, offsets.offsetIn(queue, slowest));
+                });
+    }
+
+    /** Argosy chooses the queue of a message group by its own hash, so a new message could overtake an unread one. */
+    private static void requireNoFifoQueue(QueueCopy queue, String group) {
+        CommandFailure.rejectIfPresent(
+                queue.part().info().getType() == TopicType.TOPIC_TYPE_FIFO,
+                "consumer group " + group + " has unread messages in " + queue.origin()
+                        + ". A FIFO topic keeps its order only"
+                        + " if it is drained: stop its producers, let the consumers finish, and then stop them");
+    }
+
+    /** The messages keep their store times, so the opening could delete unread ones at once. */
+    private void requireRetention(QueueCopy queue, String group, long firstUnread) {
+        TopicInfo topic = queue.part().info();
+        String alter = "'argosy topic alter " + ShellQuoting.quoteLastArgument(topic.getName());
+        CommandFailure.rejectIfPresent(
+                topic.getRetentionBytes() != 0,
+                "the size limit of topic " + topic.getName() + " could delete messages that consumer group " + group
+                        + " has not read; run " + alter
+                        + " --retention-bytes none', and set the limit after the cut-over");
+        List<StoredRemotingMessage> oldest =
+                migration.read(queue.origin(), firstUnread, 1).messages();
+        long storeMillis = oldest.isEmpty()
+                ? storeMillisOfCopy(queue, firstUnread)
+                : oldest.get(0).storeMillis();
+        Duration needed = READING_TIME.plusMillis(migration.clock().millis() - storeMillis);
+        CommandFailure.rejectIfPresent(
+                topic.getRetentionMillis() < needed.toMillis(),
+                "the retention of topic " + topic.getName()
+                        + " would delete messages within a day that consumer group " + group + " has not read; run "
+                        + alter + " --retention " + (needed.toDays() + 1) + "d'");
+    }
+
+    /** RocketMQ can have deleted a message that the copy still has. */
+    private long storeMillisOfCopy(QueueCopy queue, long offset) {
+        return migration
+                .target()
+                .read(queue.part(), queue.queueId(), offset, SourceMessage.BATCH_COUNT_MAX)
+                .getRecordsList()
+                .stream()
+                .filter(record -> !record.isEmpty())
+                .map(record -> StoredRemotingMessage.decode(record.asReadOnlyByteBuffer())
+                        .storeMillis())
+                .findFirst()
+                .orElse(migration.clock().millis());
     }
 
     /** Each copy must have been compared up to its recorded end, and must start no later than its source. */
@@ -115,7 +178,7 @@ record CutOverProof(Migration migration, CutOverRecord record) {
                                 + "' lets you copy the topic again");
             }
             new QueueCopier(migration, queue).compareLastVerified();
-            requireFifoQueueDrained(queue, offsets, end);
+            requireUnreadMessagesSafe(queue, offsets, end);
         });
     }
 

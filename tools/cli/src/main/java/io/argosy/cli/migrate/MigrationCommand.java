@@ -48,6 +48,10 @@ abstract class MigrationCommand extends ClusterClientCommand implements Callable
                     "topics " + copies.get(0).name() + " and " + copy.name()
                             + " were copied from different addresses; name the topics of one cluster, or pass --from");
         }
+        return openSourceOf(layout);
+    }
+
+    SourceCluster openSourceOf(CopyLayout layout) {
         return RocketMqCluster.open(source.access(
                 connection.command(),
                 source.nameServers().orElse(layout.nameServers()),

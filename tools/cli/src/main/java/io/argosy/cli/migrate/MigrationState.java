@@ -61,6 +61,14 @@ final class MigrationState {
         return Optional.of(new TopicCopy(topic, layout, parts));
     }
 
+    /** Returns the layout even if some parts of the copy are deleted. */
+    Optional<CopyLayout> layoutOf(String topic) {
+        return partsOf(topic).stream()
+                .flatMap(part -> part.read(CopyLayout.KEY, CopyLayout.class).stream())
+                .filter(layout -> layout.topic().equals(topic))
+                .findFirst();
+    }
+
     TopicCopy requireCopyOf(String topic) {
         return copyOf(topic)
                 .orElseThrow(() -> CommandFailure.notFound("topic " + topic

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
-import io.argosy.admin.query.DescribeNamespaces;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
 import io.argosy.cli.migrate.QueueCopy.Origin;
 import io.argosy.cli.migrate.source.PendingItem;
@@ -19,14 +18,12 @@ import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
 import io.argosy.server.remoting.ImportedContent;
 import io.argosy.server.remoting.StoredRemotingMessage;
-import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -45,9 +42,11 @@ final class PendingImport {
     /** The number of items that are loaded at a time. */
     private static final int WINDOW_COUNT = 2048;
 
-    private record Destination(String brokerGroup, String topic, int queueId) {}
-
-    private record NamespacePart(String namespace, String brokerGroup) {}
+    private record Destination(String brokerGroup, String topic, int queueId) {
+        boolean isDeadLetterQueue() {
+            return ResourceNames.isDlqTopic(topic);
+        }
+    }
 
     private final Migration migration;
     private final CutOverRecord record;
@@ -67,68 +66,30 @@ final class PendingImport {
 
     /** Imports what is missing, and returns the number of all pending messages. */
     long run() {
-        long count = Workers.map(scannableBrokers(), broker -> new BrokerImport(broker).run()).stream()
-                .mapToLong(Long::longValue)
-                .sum();
+        List<BrokerImport> imports = Workers.map(scannableBrokers(), BrokerImport::new);
+        Workers.forEach(imports, BrokerImport::storeDelayedMessagesAndRetries);
+        // The room can have shrunk since the first check, and RocketMQ still has the dead letters.
+        Map<String, PendingRoom> rooms = new TreeMap<>();
+        imports.forEach(each -> each.addTo(rooms, each.missingDeadLetters));
+        rooms.values().forEach(PendingRoom::require);
+        Workers.forEach(imports, BrokerImport::finish);
         if (!rejections.isEmpty()) {
             throw rejections.values().iterator().next();
         }
-        return count;
+        return imports.stream().mapToLong(each -> each.scan.items().size()).sum();
     }
 
-    /** Fails unless each broker group has room for the messages that are not due yet, and each namespace for the others. It changes nothing. */
+    /** Fails unless each broker group has room for its copies and its pending messages. It changes nothing. */
     void requireRoom() {
-        Map<String, LongSummaryStatistics> sizesByBrokerGroup = new TreeMap<>();
-        Map<NamespacePart, Long> dueBytes = new HashMap<>();
-        long nowMillis = migration.clock().millis();
-        for (BrokerImport each : Workers.map(record.snapshots().keySet(), BrokerImport::new)) {
-            for (PendingItem item : each.scan.items()) {
-                Destination destination = each.destinationOf(item);
-                if (item.dueMillis() > nowMillis) {
-                    sizesByBrokerGroup
-                            .computeIfAbsent(destination.brokerGroup, absent -> new LongSummaryStatistics())
-                            .accept(item.sizeBytes());
-                } else {
-                    dueBytes.merge(
-                            new NamespacePart(Namespaces.prefixOf(destination.topic), destination.brokerGroup),
-                            (long) item.sizeBytes(),
-                            Long::sum);
-                }
-            }
-        }
-        sizesByBrokerGroup.forEach(this::requireRoom);
-        if (dueBytes.keySet().stream().anyMatch(part -> !part.namespace.isEmpty())) {
-            migration.target().namespaces(migration.notes()).forEach(namespace -> requireRoom(namespace, dueBytes));
-        }
+        Map<String, PendingRoom> rooms = new TreeMap<>();
+        queues.forEach(queue -> roomOf(rooms, queue.part().brokerGroup()));
+        Workers.map(record.snapshots().keySet(), BrokerImport::new)
+                .forEach(each -> each.addTo(rooms, each.scan.items()));
+        rooms.values().forEach(PendingRoom::require);
     }
 
-    /** At its limit, a namespace deletes its oldest messages, even unread ones. */
-    private static void requireRoom(DescribeNamespaces.Row namespace, Map<NamespacePart, Long> dueBytes) {
-        long limitBytes = namespace.storageLimitBytes();
-        for (DescribeNamespaces.Use use : namespace.uses()) {
-            long bytes = dueBytes.getOrDefault(new NamespacePart(namespace.name(), use.brokerGroup()), 0L);
-            if (limitBytes > 0 && bytes > 0 && use.retainedBytes() + bytes > limitBytes) {
-                throw CommandFailure.failed("RocketMQ has " + TextFormatting.formatSize(bytes)
-                        + " of dead letters and due messages for namespace " + namespace.name()
-                        + ", which already uses " + TextFormatting.formatSize(use.retainedBytes()) + " of its "
-                        + TextFormatting.formatSize(limitBytes) + " in broker group " + use.brokerGroup()
-                        + ". The limit could delete unread messages; raise it with 'argosy namespace alter --storage SIZE "
-                        + ShellQuoting.quoteLastArgument(namespace.name()) + "'");
-            }
-        }
-    }
-
-    private void requireRoom(String brokerGroup, LongSummaryStatistics sizes) {
-        TargetCluster.PendingLimits limits = migration.target().pendingLimits(brokerGroup);
-        if (sizes.getCount() > limits.messages() || sizes.getSum() > limits.bytes()) {
-            throw CommandFailure.failed(
-                    "RocketMQ has " + TextFormatting.formatCount(sizes.getCount(), "delayed message")
-                            + " of " + TextFormatting.formatSize(sizes.getSum()) + " for broker group " + brokerGroup
-                            + ", which has room for "
-                            + TextFormatting.formatCount(limits.messages(), "message") + " of "
-                            + TextFormatting.formatSize(limits.bytes())
-                            + ". A cut-over may fill an eighth of the storage limit; add disk space or raise raft.maxBytes, or wait until some are delivered");
-        }
+    private PendingRoom roomOf(Map<String, PendingRoom> rooms, String brokerGroup) {
+        return rooms.computeIfAbsent(brokerGroup, name -> new PendingRoom(migration, name));
     }
 
     /** Returns a sentence for each way in which the brokers have messages that Argosy lacks. It changes nothing. */
@@ -169,6 +130,7 @@ final class PendingImport {
         private final String brokerGroup;
         private final List<Map.Entry<Origin, QueueRead.Gap>> gaps = new CopyOnWriteArrayList<>();
         private final Map<Destination, Cursor> cursors = new ConcurrentHashMap<>();
+        private final List<PendingItem> missingDeadLetters = new ArrayList<>();
 
         BrokerImport(String broker) {
             this.broker = broker;
@@ -190,14 +152,39 @@ final class PendingImport {
             this.brokerGroup = (own.isEmpty() ? queues : own).get(0).part().brokerGroup();
         }
 
-        long run() {
-            List<PendingItem> missing = missingItems();
+        void addTo(Map<String, PendingRoom> rooms, List<PendingItem> items) {
+            long nowMillis = migration.clock().millis();
+            for (PendingItem item : items) {
+                Destination destination = destinationOf(item);
+                PendingRoom room = roomOf(rooms, destination.brokerGroup);
+                if (item.dueMillis() > nowMillis && !destination.isDeadLetterQueue()) {
+                    room.addDelayed(item.sizeBytes());
+                } else {
+                    room.addDue(destination.topic, item.sizeBytes());
+                }
+            }
+        }
+
+        /** Leaves the dead letters to {@link #finish}. */
+        void storeDelayedMessagesAndRetries() {
+            List<PendingItem> others = new ArrayList<>();
+            for (PendingItem item : missingItems()) {
+                (destinationOf(item).isDeadLetterQueue() ? missingDeadLetters : others).add(item);
+            }
+            storeAll(others);
+        }
+
+        private void storeAll(List<PendingItem> missing) {
             for (int first = 0; first < missing.size(); first += WINDOW_COUNT) {
                 Map<Destination, List<PendingItem>> window =
                         missing.subList(first, Math.min(missing.size(), first + WINDOW_COUNT)).stream()
                                 .collect(Collectors.groupingBy(this::destinationOf));
                 Workers.forEach(window.entrySet(), items -> storeUnlessRejected(items.getKey(), items.getValue()));
             }
+        }
+
+        void finish() {
+            storeAll(missingDeadLetters);
             // An unreadable record may be a pending message, and must not hold back the others.
             gaps.forEach(gap -> migration
                     .skips()
@@ -207,7 +194,6 @@ final class PendingImport {
                             gap.getValue().detail(),
                             gap.getValue().raw()));
             noteUnacknowledged();
-            return scan.items().size();
         }
 
         private void noteUnacknowledged() {
@@ -252,8 +238,8 @@ final class PendingImport {
             List<PendingItem> missing = new ArrayList<>();
             Set<Destination> deleted = new LinkedHashSet<>();
             for (PendingItem item : scan.items()) {
-                // The broker group of a deleted topic is unknown. Only retries do not depend on it.
-                if (item.kind() != PendingItem.Kind.RETRY && isDeleted(item.topic())) {
+                if (isDeleted(item.topic()) && !outlivesItsTopic(item)) {
+
                     continue;
                 }
                 Destination destination = destinationOf(item);
@@ -273,6 +259,15 @@ final class PendingImport {
                             + " was deleted after the cut-over, so its messages from broker " + broker
                             + " are neither checked nor imported again"));
             return missing;
+        }
+
+        /** After a finished cut-over, the broker group that has the dead letters of a deleted topic is unknown. */
+        private boolean outlivesItsTopic(PendingItem item) {
+            return switch (item.kind()) {
+                case DELAYED, TIMER -> false;
+                case RETRY -> true;
+                case POP_UNACKNOWLEDGED, POP_RETRY, DEAD_LETTER -> record.phase() != Phase.DONE;
+            };
         }
 
         private boolean isDeleted(String topic) {

@@ -2,7 +2,6 @@ package io.argosy.cli.migrate;
 
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
-import io.argosy.cli.migrate.source.SourceTopic;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.List;
 import java.util.Optional;
@@ -19,18 +18,6 @@ record Rollback(Migration migration) {
         stored.write(target, stored.record().withPhase(Phase.CANCELED));
     }
 
-    /** Fails if RocketMQ has sealed a topic whose cut-over has no record, and therefore no settings to restore. */
-    void requireUnsealed(List<TopicCopy> copies) {
-        SourceTopics source = SourceTopics.of(migration.source());
-        for (TopicCopy copy : copies) {
-            CommandFailure.rejectIfPresent(
-                    source.settingsOf(copy.name()).values().stream().anyMatch(SourceTopic::isSealed),
-                    "topic " + copy.name() + " is sealed in RocketMQ, but Argosy has no record of its cut-over."
-                            + " The first topic of a cut-over holds the record: restore it with 'argosy topic undelete', and"
-                            + " repeat the command. Otherwise, restore the queue counts and permissions with 'mqadmin updateTopic'");
-        }
-    }
-
     /** Returns the unfinished cut-overs of the topics. Fails if one of them has passed its point of no return. */
     static List<StoredCutOver> cutOversToCancel(MigrationState state, List<String> topics) {
         for (String topic : topics) {
@@ -43,7 +30,9 @@ record Rollback(Migration migration) {
                             + "' completes it");
             if (importingParts(state, topic).isEmpty() && state.cutOverOf(topic).isEmpty()) {
                 throw CommandFailure.notFound(
-                        "topic " + topic + " has no copy in Argosy; 'argosy migrate rocketmq status' lists the copies");
+                        "topic " + topic + " has no copy in Argosy; 'argosy migrate rocketmq status' lists the copies."
+                                + " If it was deleted during a cut-over, RocketMQ may still be sealed. "
+                                + UnrecordedSeal.REMEDY);
             }
         }
         return topics.stream()

@@ -5,12 +5,14 @@ import io.argosy.cli.migrate.source.SourceBroker;
 import io.argosy.cli.migrate.source.SourceException;
 import io.argosy.cli.migrate.source.SourceTopic;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Seals and unseals the topics of a cut-over. These are the only writes to RocketMQ. */
@@ -23,12 +25,28 @@ record SourceSeal(Migration migration, CutOverRecord record) {
 
     /** Makes the masters reject all sends and pulls. */
     void seal() {
-        update((broker, saved) -> broker.updateTopic(saved.sealed()));
+        forEachBroker(broker -> sealedSettingsOf(broker.name()).forEach(broker::updateTopic));
     }
 
-    /** Restores the saved settings on the masters. A broker that fails does not keep the others sealed. */
-    void unseal() {
-        update(SourceSeal::restore);
+    private List<SourceTopic> sealedSettingsOf(String broker) {
+        return record.settingsOf(broker).stream().map(SourceTopic::sealed).toList();
+    }
+
+    /**
+     * Restores the saved settings on a master, and returns what it has written. An operator may have unsealed a topic with more queues,
+     * or deleted it, which must not be undone. The settings of an unsealed topic are written again, because a slave may still have the seal.
+     */
+    private List<SourceTopic> unseal(SourceBroker broker) {
+        Map<String, SourceTopic> topics = broker.topics();
+        List<SourceTopic> restored = new ArrayList<>();
+        for (SourceTopic saved : record.settingsOf(broker.name())) {
+            SourceTopic current = topics.get(saved.name());
+            if (current != null) {
+                restored.add(current.isSealed() ? saved : current);
+            }
+        }
+        restored.forEach(topic -> restore(broker, topic));
+        return restored;
     }
 
     /** A user whose seal was denied may not unseal either, and need not. */
@@ -43,11 +61,11 @@ record SourceSeal(Migration migration, CutOverRecord record) {
         }
     }
 
-    private void update(BiConsumer<SourceBroker, SourceTopic> change) {
+    /** A broker that fails does not keep the others sealed. */
+    private void forEachBroker(Consumer<SourceBroker> update) {
         Optional<CommandFailure> failure = Workers.map(
                         record.savedSettings().keySet(),
-                        name -> CopyRound.failureOf(() ->
-                                record.settingsOf(name).forEach(topic -> change.accept(migration.broker(name), topic))))
+                        name -> CopyRound.failureOf(() -> update.accept(migration.broker(name))))
                 .stream()
                 .flatMap(Optional::stream)
                 .findFirst();
@@ -58,15 +76,18 @@ record SourceSeal(Migration migration, CutOverRecord record) {
 
     /** Waits until a change of master cannot undo the seal. Returns false at once if the condition ends. */
     boolean awaitSealedReplicas(BooleanSupplier mayWait) {
-        return awaitReplicas(SourceTopic::sealed, mayWait);
+        return awaitReplicas(this::sealedSettingsOf, mayWait);
     }
 
     /** Unseals the topics, and waits until a change of master cannot undo that. */
     void unsealAllReplicas() {
         for (int attempt = 0; attempt < CutOver.ATTEMPTS_MAX; attempt++) {
-            unseal();
+            Map<String, List<SourceTopic>> restored = new ConcurrentHashMap<>();
+            forEachBroker(broker -> restored.put(broker.name(), unseal(broker)));
             Map<String, Long> epochs = masterEpochs();
-            if (awaitReplicas(settings -> settings, () -> masterEpochs().equals(epochs))) {
+            if (awaitReplicas(
+                    name -> restored.getOrDefault(name, List.of()),
+                    () -> masterEpochs().equals(epochs))) {
                 return;
             }
         }
@@ -81,11 +102,10 @@ record SourceSeal(Migration migration, CutOverRecord record) {
         return epochs;
     }
 
-    private boolean awaitReplicas(Function<SourceTopic, SourceTopic> change, BooleanSupplier mayWait) {
+    private boolean awaitReplicas(Function<String, List<SourceTopic>> settingsOfBroker, BooleanSupplier mayWait) {
         long endNanos = System.nanoTime() + REPLICATION_TIME_MAX.toNanos();
         for (String name : record.savedSettings().keySet()) {
-            List<SourceTopic> wanted =
-                    record.settingsOf(name).stream().map(change).toList();
+            List<SourceTopic> wanted = settingsOfBroker.apply(name);
             List<String> lagging = migration.broker(name).replicasWithout(wanted);
             while (!lagging.isEmpty()) {
                 if (!mayWait.getAsBoolean()) {

@@ -7,6 +7,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.DescribeNamespaces;
 import io.argosy.cli.users.ClusterSettingsEditor;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -78,6 +79,10 @@ final class TargetCluster {
         DescribeImportsResponse response =
                 call(brokerGroup, stub -> stub.describeImports(DescribeImportsRequest.getDefaultInstance()));
         return new PendingLimits(response.getPendingMessagesAvailable(), response.getPendingBytesAvailable());
+    }
+
+    List<ListedTopic> topicsWithSizes(String brokerGroup) {
+        return retry(() -> admin.forGroup(groupNamed(brokerGroup)).topics("", /* withFigures= */ true));
     }
 
     /** Returns the storage limits of the namespaces, and their use in each broker group. */

@@ -34,6 +34,11 @@ record TopicCopy(String name, CopyLayout layout, List<TargetTopic> parts) {
         return queues;
     }
 
+    /** Returns whether some part is still closed to clients. */
+    boolean isClosed() {
+        return parts.stream().anyMatch(part -> part.info().getImporting());
+    }
+
     /** Returns the remedy for a copy that cannot be cut over. */
     String restartAdvice() {
         return restartAdvice(name);

@@ -37,7 +37,7 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
 
     /** Returns the state of a topic that has passed its point of no return, without asking RocketMQ. */
     static TopicStatus ofSwitched(MigrationState state, TopicCopy copy) {
-        return of(state, copy, new CopySpeed(0, 0, OptionalLong.of(0)));
+        return of(stateOf(state, copy), copy, new CopySpeed(0, 0, OptionalLong.of(0)));
     }
 
     /** Measures the speed of the topics that are behind, over the interval. */
@@ -46,6 +46,9 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
         List<TopicCopy> copies = first.copiesOf(topics);
         Stream.concat(migration.mismatchesOf(copies).stream(), migration.replacedMessagesOf(copies).stream())
                 .forEach(change -> migration.notes().accept("warning: " + change));
+        List<UnrecordedSeal> seals =
+                UnrecordedSeal.find(SourceTopics.of(migration.source()), migration.target(), topics);
+        seals.forEach(seal -> migration.notes().accept("warning: " + seal.problem()));
         long startNanos = System.nanoTime();
         List<QueueCopy> queues = TopicCopy.queuesOf(copies);
         Map<Origin, SourceBroker.Bounds> firstBounds = migration.sourceBounds(queues);
@@ -66,16 +69,17 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
                     Migration.remaining(before.queues(), firstBounds),
                     Migration.remaining(after.queues(), lastBounds),
                     elapsed);
-            statuses.add(of(last, after, speed));
+            boolean isSealed = seals.contains(new UnrecordedSeal(topic));
+            statuses.add(of(isSealed ? "sealed" : stateOf(last, after), after, speed));
         }
         return statuses;
     }
 
-    private static TopicStatus of(MigrationState state, TopicCopy copy, CopySpeed speed) {
+    private static TopicStatus of(String state, TopicCopy copy, CopySpeed speed) {
         long skipped = copy.queues().stream()
                 .mapToLong(queue -> queue.progress().skipped())
                 .sum();
-        return new TopicStatus(copy.name(), stateOf(state, copy), copiedCount(copy), skipped, speed);
+        return new TopicStatus(copy.name(), state, copiedCount(copy), skipped, speed);
     }
 
     private static long copiedCount(TopicCopy copy) {
@@ -94,7 +98,7 @@ record TopicStatus(String topic, String state, long copied, long skipped, CopySp
             case CANCELED -> "copying";
             case SEALING, UNSEALING -> "sealed";
             case OPENING -> "opening";
-            case DONE -> "open";
+            case DONE -> copy.isClosed() ? "opening" : "open";
         };
     }
 }

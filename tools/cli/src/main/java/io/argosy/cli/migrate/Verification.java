@@ -5,6 +5,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.cli.migrate.source.QueueRead;
 import io.argosy.server.remoting.StoredRemotingMessage;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -37,6 +38,12 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
         List<TopicCopy> unswitched =
                 copies.stream().filter(copy -> !state.isSwitched(copy.name())).toList();
         results.add(new Verification(0, 0, migration.mismatchesOf(unswitched)));
+        List<UnrecordedSeal> seals = UnrecordedSeal.find(
+                source,
+                migration.target(),
+                unswitched.stream().map(TopicCopy::name).toList());
+        results.add(new Verification(
+                0, 0, seals.stream().map(UnrecordedSeal::problem).toList()));
         results.add(new Verification(0, 0, problemsOfSwitchedTopics(source, state, copies)));
         return new Verification(
                 results.stream().mapToLong(Verification::comparedCount).sum(),
@@ -68,6 +75,10 @@ record Verification(long comparedCount, long skippedCount, List<String> problems
         List<String> problems = new ArrayList<>();
         for (String topic :
                 copies.stream().map(TopicCopy::name).filter(state::isSwitched).toList()) {
+            if (state.requireCopyOf(topic).isClosed()) {
+                problems.add("topic " + topic + " is still closed in Argosy; repeat 'argosy migrate rocketmq cut-over "
+                        + ShellQuoting.quoteLastArgument(topic) + "'");
+            }
             if (state.cutOverOf(topic).isEmpty()) {
                 problems.add("the pending messages of topic " + topic
                         + " cannot be checked, because the first topic of its cut-over was deleted with the record");

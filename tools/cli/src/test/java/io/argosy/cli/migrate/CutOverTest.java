@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.argosy.admin.AdminClient;
 import io.argosy.cli.migrate.CutOverRecord.Phase;
+import io.argosy.cli.migrate.source.FakeRocketMq;
 import io.argosy.cli.migrate.source.PendingItem;
 import io.argosy.cli.migrate.source.PendingMessages;
 import io.argosy.cli.migrate.source.SourceBroker;
@@ -17,6 +18,7 @@ import io.argosy.cli.migrate.source.SystemTopics;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PullConsumer;
 import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.RemotingProperties;
@@ -601,8 +603,131 @@ final class CutOverTest extends MigrationFixture {
         abandon();
     }
 
+    /** These exceed the storage of a broker group. */
+    private void addLargeDeadLetters() {
+        for (int i = 0; i < 7; i++) {
+            a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), topic, -1, group, "x".repeat(3 << 20));
+        }
+    }
+
     @Test
-    void sealWhoseRecordWasDeletedIsReported() {
+    void deadLettersAboveTheStorageOfTheirBrokerGroupRejectTheCutOverBeforeTheSeal() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        addLargeDeadLetters();
+        follow();
+        source.beforeRequest = request -> assertThat(request).isNotEqualTo("seal");
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("dead letters", "broker group g1", "raft.maxBytes");
+    }
+
+    @Test
+    void deadLettersThatLoseTheirRoomAfterTheCheckStayInRocketMqUntilTheyFit() {
+        site.run("namespace create later").assertSucceeded();
+        topic = "later%" + topic;
+        group = "later%" + group;
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), topic, -1, group, "x".repeat(2_200_000));
+        a().addPending(PendingItem.Kind.DELAYED, site.clock().millis(), topic, 0, "", "due");
+        follow();
+        before(
+                "seal",
+                () -> site.run("namespace alter later --storage 2MiB --yes").assertSucceeded());
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("namespace later", "point of no return");
+        awaitEndOffset(topic, "g1", 0, 1);
+        assertThat(target.find("g1", SystemTopics.deadLetterTopic(group))).isEmpty();
+
+        site.run("namespace alter later --storage 8MiB --yes").assertSucceeded();
+        cutOver();
+        awaitEndOffset(SystemTopics.deadLetterTopic(group), "g1", 0, 1);
+        site.run("topic delete --permanent --yes", SystemTopics.deadLetterTopic(group))
+                .assertSucceeded();
+    }
+
+    @Test
+    void sizeLimitOfADeadLetterQueueRejectsTheCutOver() {
+        String deadLetters = SystemTopics.deadLetterTopic(group);
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), topic, -1, group, "dead");
+        follow();
+        target.create(
+                "g1",
+                CreateTopicRequest.newBuilder()
+                        .setName(deadLetters)
+                        .setQueueCount(1)
+                        .setRetentionBytes(1 << 20)
+                        .build());
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll(deadLetters, "--retention-bytes none");
+
+        assertThat(a().writeCount).hasValue(0);
+    }
+
+    @Test
+    void unreadMessageThatArrivesAfterTheCheckIsNotExposedToASizeLimit() {
+        a().create(topic, 1).commit(group, topic, 0, 0);
+        site.run("topic create --queues 1 --broker-group g1 --retention-bytes 1MiB", topic)
+                .assertSucceeded();
+        follow();
+        before("seal", () -> a().send(topic, 0, 1));
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("--retention-bytes none", "RocketMQ is unsealed");
+    }
+
+    @Test
+    void consumerGroupThatBeginsToReadAfterThePlanIsNotLeftBehind() {
+        String late = group + "-late";
+        a().create(topic, 1).send(topic, 0, 2);
+        follow();
+        before("seal", () -> a().commit(late, topic, 0, 1));
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("consumer group " + late, "RocketMQ is unsealed");
+
+        assertThat(cutOver().record().groups()).containsExactly(late);
+    }
+
+    @Test
+    void resumedCutOverLeavesOnlyIgnoredConsumerGroupsBehind() {
+        String late = group + "-late";
+        killCutOverOfTwoSealedTopics();
+        a().commit(late, topic, 0, 0);
+
+        assertThatThrownBy(this::cutOver).hasMessageContainingAll("--ignore-group " + late, "may still be sealed");
+
+        assertThat(cutOver(late).record().groups()).containsExactly(group);
+    }
+
+    @Test
+    void rollbackKeepsWhatAnOperatorHasChangedInRocketMqSinceTheSeal() {
+        String second = killCutOverOfTwoSealedTopics();
+        a().create(topic, 4).topics.remove(second);
+
+        abandon();
+
+        assertThat(a().topics.values()).containsExactly(SourceTopic.of(topic, 4));
+    }
+
+    @Test
+    void topicThatIsRestoredAfterItsCutOverIsOpenedByARepetition() {
+        String second = killCutOverOfTwoSealedTopics();
+        a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), second, -1, group, "of-second");
+        a().addPending(PendingItem.Kind.DEAD_LETTER, site.clock().millis(), topic, -1, group, "of-first");
+        StoredCutOver stored = target.state().cutOverOf(topic).orElseThrow();
+        stored.write(target, stored.record().withPhase(Phase.OPENING));
+        site.run("topic delete --yes", second).assertSucceeded();
+        cutOver();
+        site.run("topic undelete", second).assertSucceeded();
+        topic = second;
+
+        assertThat(status().state()).isEqualTo("opening");
+        cutOver();
+
+        assertThat(status().state()).isEqualTo("open");
+        awaitEndOffset(SystemTopics.deadLetterTopic(group), "g1", 0, 2);
+    }
+
+    /** Returns a second topic of the cut-over. */
+    private String killCutOverOfTwoSealedTopics() {
         String second = topic + "-second";
         a().create(topic, 1).commit(group, topic, 0, 0);
         a().create(second, 1).commit(group, second, 0, 0);
@@ -611,15 +736,69 @@ final class CutOverTest extends MigrationFixture {
             throw new Killed();
         });
         assertThatThrownBy(this::cutOver).isInstanceOf(Killed.class);
-        site.run("topic delete --yes", topic).assertSucceeded();
-        var rollback = new Rollback(migration());
-        List<TopicCopy> copies = target.state().copiesOf(List.of(second));
+        return second;
+    }
 
-        assertThatThrownBy(() -> rollback.requireUnsealed(copies)).hasMessageContainingAll(second, "topic undelete");
-        site.run("topic undelete", topic).assertSucceeded();
+    @Test
+    void topicThatStaysClosedAfterThePointOfNoReturnIsReported() {
+        String second = killCutOverOfTwoSealedTopics();
+        StoredCutOver stored = target.state().cutOverOf(topic).orElseThrow();
+        stored.write(target, stored.record().withPhase(Phase.OPENING));
+        assertThat(verify().problems()).singleElement().asString().contains(topic, "still closed", "cut-over");
+
+        site.run("topic delete --yes", second).assertSucceeded();
+        cutOver();
+
+        assertThat(notes)
+                .contains("opened " + topic + " in Argosy; switch the clients now")
+                .anyMatch(note -> note.startsWith("warning: topic " + second + " was deleted in Argosy"));
+    }
+
+    @Test
+    void sealWhoseRecordWasDeletedIsReported() {
+        String first = topic;
+        topic = killCutOverOfTwoSealedTopics();
+        site.run("topic delete --yes", first).assertSucceeded();
+
+        assertThat(status().state()).isEqualTo("sealed");
+        assertThat(notes).anyMatch(note -> note.startsWith("warning: topic " + topic + " is sealed in RocketMQ"));
+        assertThat(verify().problems()).singleElement().asString().contains("topic undelete");
+        assertThatThrownBy(this::cutOver).hasMessageContaining("topic undelete");
+
+        site.run("topic undelete", first).assertSucceeded();
         abandon();
+        assertThat(a().topics.values()).noneMatch(SourceTopic::isSealed);
+    }
 
-        rollback.requireUnsealed(copies);
+    @ParameterizedTest
+    @ValueSource(strings = {"--keep-copies", "--yes"})
+    void abandonIsRejectedWhileASealHasNoRecord(String option) throws IOException {
+        String second = killCutOverOfTwoSealedTopics();
+        site.run("topic delete --yes", topic).assertSucceeded();
+        try (var rocketMq = new FakeRocketMq()) {
+            rocketMq.putTopic(SourceTopic.of(second, 1).sealed());
+            String command = "migrate rocketmq abandon --from-cluster C --from " + rocketMq.address() + " " + option;
+
+            assertThat(site.run(command, second).err()).contains(second + " is sealed in RocketMQ", "topic undelete");
+            assertThat(site.run(command, topic).err()).contains("may still be sealed", "topic undelete");
+            assertThat(target.state().copyOf(second)).isPresent();
+
+            rocketMq.putTopic(SourceTopic.of(second, 1));
+            site.run(command, second).assertSucceeded();
+        }
+    }
+
+    @Test
+    void abandonDeletesACopyWhoseSourceCannotBeReadAndSaysSo() throws IOException {
+        a().create(topic, 1);
+        follow();
+        try (var rocketMq = new FakeRocketMq()) {
+            String command = "migrate rocketmq abandon --yes --from-cluster absent --from " + rocketMq.address();
+
+            assertThat(site.run(command, topic).assertSucceeded().err())
+                    .contains("cannot check whether RocketMQ is sealed");
+        }
+        assertThat(target.describe(List.of(topic))).isEmpty();
     }
 
     /** The share of a topic is 4.5 MiB. */
