@@ -175,6 +175,7 @@ record CutOverPlanner(Migration migration) {
             proof.requireUnreadMessagesSafe(queue, offsets, source.end());
         });
         proof.requireRoom(copies);
+        copies.forEach(copy -> proof.warnOfDeletionWithoutOffsets(copy, offsets));
         return new Plan(stored, copies, offsets, ignoredGroups, remaining);
     }
 }

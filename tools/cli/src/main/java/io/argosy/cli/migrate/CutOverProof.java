@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The conditions under which a cut-over may open its topics. Each method fails unless its condition holds. */
+/** The conditions under which a cut-over may open its topics. Each {@code require} method fails unless its condition holds. */
 record CutOverProof(Migration migration, CutOverRecord record) {
 
     /** The bits of a system flag that mark the message of a transaction. */
@@ -109,6 +109,30 @@ record CutOverProof(Migration migration, CutOverRecord record) {
                     requireNoFifoQueue(queue, slowest);
                     requireRetention(queue, slowest, offsets.offsetIn(queue, slowest));
                 });
+    }
+
+    /** Without consumer offsets, as with broadcasting consumers, it is unknown which messages are still needed. */
+    void warnOfDeletionWithoutOffsets(TopicCopy copy, SourceOffsets offsets) {
+        if (record.groups().stream().anyMatch(group -> offsets.topicsOf(group).contains(copy.name()))) {
+            return;
+        }
+        if (Workers.map(copy.queues(), this::mayLoseOldestMessage).contains(true)) {
+            migration
+                    .notes()
+                    .accept(
+                            "warning: topic " + copy.name()
+                                    + " has no consumer offsets, and its retention or size limit"
+                                    + " can delete copied messages as soon as it is opened. To keep them, raise those with 'argosy topic alter' first");
+        }
+    }
+
+    private boolean mayLoseOldestMessage(QueueCopy queue) {
+        if (queue.startOffset() == queue.endOffset()) {
+            return false;
+        }
+        TopicInfo topic = queue.part().info();
+        long ageMillis = migration.clock().millis() - storeMillisOfCopy(queue, queue.startOffset());
+        return topic.getRetentionBytes() != 0 || ageMillis > topic.getRetentionMillis();
     }
 
     /** Argosy chooses the queue of a message group by its own hash, so a new message could overtake an unread one. */

@@ -239,7 +239,6 @@ final class PendingImport {
             Set<Destination> deleted = new LinkedHashSet<>();
             for (PendingItem item : scan.items()) {
                 if (isDeleted(item.topic()) && !outlivesItsTopic(item)) {
-
                     continue;
                 }
                 Destination destination = destinationOf(item);

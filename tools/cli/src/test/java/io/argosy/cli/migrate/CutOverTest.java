@@ -509,6 +509,20 @@ final class CutOverTest extends MigrationFixture {
         assertThat(bodies(topic, "g1", 0)).containsExactly("a-0-0");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 130})
+    void planWarnsIfATopicWithoutConsumerOffsetsLosesMessagesToItsRetention(int ageHours) {
+        long storeMillis = site.clock().millis() - Duration.ofHours(ageHours).toMillis();
+        a().create(topic, 1).send(topic, 0, message -> message.storeMillis(storeMillis));
+        follow();
+
+        cutOver();
+
+        assertThat(notes)
+                .filteredOn(note -> note.contains("has no consumer offsets"))
+                .hasSize(ageHours == 1 ? 0 : 1);
+    }
+
     @Test
     void fifoTopicMustBeDrained() {
         a().createFifo(topic, 1);
