@@ -229,6 +229,24 @@ class FeatureCombinationTest {
                         + " run a share consumer");
     }
 
+    @Test
+    void shareConsumerThatStaysOpenThroughAFailoverFinishesItsRecords() throws Exception {
+        verifyScript(
+                Layout.ONE_BROKER_GROUP,
+                "send with Kafka, run a share consumer, send with Kafka, send with Argosy,"
+                        + " run a share consumer through a failover, run a share consumer");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"REPLICATED_COORDINATOR", "REPLICATED_PARTICIPANT"})
+    void shareConsumersStayOpenThroughFailoversOfCoordinatorAndParticipant(Layout mapped) throws Exception {
+        verifyScript(
+                mapped,
+                "send with Kafka, open a transaction, send with Kafka, run a share consumer through a failover, commit,"
+                        + " send with Kafka, run a share consumer through a failover, run a share consumer");
+    }
+
     @LongRun
     @ParameterizedTest
     @EnumSource(names = {"ONE_BROKER_GROUP", "REPLICATED_PARTICIPANT"})

@@ -205,6 +205,11 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
                     2,
                     TOPIC_EXISTS.and(Scenario::isMapped),
                     Outages::runShareConsumer),
+            new Operation(
+                    "run a share consumer through a failover",
+                    2,
+                    HAS_MESSAGES,
+                    (scenario, random) -> scenario.shareGroup.consumeThroughFailover(random)),
             new Operation("enable the backup", 1, scenario -> true, AdminOperations::enableBackup),
             new Operation("restore", 1, scenario -> true, AdminOperations::restore),
             new Operation("hand over", 1, scenario -> true, AdminOperations::handOver));

@@ -7,19 +7,22 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.broker.BrokerInternals;
 import io.argosy.cli.combination.TopicModel.Entry;
 import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ShareConsumer;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * A Kafka share group on the scenario's topic. A released record waits for the next consumer, so that the operations in between meet
@@ -69,29 +72,89 @@ final class ShareGroup {
 
     /** Runs a consumer until it has got every unfinished record of the queues. It must get no other record. */
     String consume(KafkaClients kafka, List<Integer> queues, long seed) {
-        Map<String, Entry> unfinished = new HashMap<>();
-        scenario.model.readable(READ_COMMITTED).stream()
-                .filter(entry -> queues.contains(entry.queue) && !finished.contains(entry))
-                .forEach(entry -> unfinished.put(entry.queue + "/" + entry.offset, entry));
-        Map<String, AcknowledgeType> decisions = new TreeMap<>();
         try (var consumer = kafka.newShareConsumer(name)) {
-            Scenario.repeatUntil(() -> decisions.keySet().containsAll(unfinished.keySet()), () -> {
-                for (var record : consumer.poll(Duration.ofMillis(20))) {
-                    String position = record.partition() + "/" + record.offset();
-                    assertThat(unfinished).as("after %s", decisions).containsKey(position);
-                    AcknowledgeType decision =
-                            Scenario.pick(new SplittableRandom(seed + position.hashCode()), DECISIONS);
-                    onDecided(Objects.requireNonNull(unfinished.get(position)), record, decision);
-                    consumer.acknowledge(record, decision);
-                    decisions.put(position, decision);
-                }
-                assertThat(consumer.commitSync().values()).allMatch(Optional::isEmpty);
-            });
+            var run = new ConsumerRun(consumer, queues, seed);
+            Scenario.repeatUntil(
+                    run::isDone, () -> assertThat(run.acknowledge(run.poll())).isEmpty());
+            return run.decisions.toString();
         }
-        return decisions.toString();
     }
 
-    private void onDecided(Entry entry, ConsumerRecord<String, String> record, AcknowledgeType decision) {
+    /** The consumer holds its first records while a leader is killed. A record whose acknowledgement fails must be redelivered. */
+    String consumeThroughFailover(RandomGenerator random) throws IOException {
+        prepare();
+        var consumer = scenario.kafka.newShareConsumer(name);
+        try {
+            var run = new ConsumerRun(consumer, scenario.model.queues, random.nextLong());
+            List<ConsumerRecord<String, String>> held = new ArrayList<>();
+            Scenario.repeatUntil(
+                    () -> run.isDone() || !held.isEmpty(), () -> run.poll().forEach(held::add));
+            String failover = Outages.killLeader(scenario, Scenario.pick(random, scenario.layout.replicatedGroups()));
+            List<KafkaException> failures = new ArrayList<>(run.acknowledge(held));
+            // Records that were prefetched from the killed leader can fail too.
+            Scenario.repeatUntil(run::isDone, () -> failures.addAll(run.acknowledge(run.poll())));
+            return failover + " " + run.decisions + " " + failures;
+        } finally {
+            // Kafka's client 4.3.0 waits for the whole timeout if it had a session on a node that its metadata no
+            // longer lists.
+            consumer.close(Duration.ofSeconds(1));
+        }
+    }
+
+    /** One consumer's decisions about the records that were unfinished when it started. */
+    private final class ConsumerRun {
+        final Map<String, AcknowledgeType> decisions = new TreeMap<>();
+
+        private final Map<String, Entry> unfinished = new HashMap<>();
+        private final ShareConsumer<String, String> consumer;
+        private final long seed;
+
+        ConsumerRun(ShareConsumer<String, String> consumer, List<Integer> queues, long seed) {
+            this.consumer = consumer;
+            this.seed = seed;
+            scenario.model.readable(READ_COMMITTED).stream()
+                    .filter(entry -> queues.contains(entry.queue) && !finished.contains(entry))
+                    .forEach(entry -> unfinished.put(entry.queue + "/" + entry.offset, entry));
+        }
+
+        boolean isDone() {
+            return decisions.keySet().containsAll(unfinished.keySet());
+        }
+
+        Iterable<ConsumerRecord<String, String>> poll() {
+            return consumer.poll(Duration.ofMillis(20));
+        }
+
+        /** Records the decisions that the brokers confirm, and returns the errors of the other partitions. */
+        List<KafkaException> acknowledge(Iterable<ConsumerRecord<String, String>> records) {
+            records.forEach(record -> consumer.acknowledge(record, decisionAbout(record)));
+            Map<Integer, KafkaException> failures = new HashMap<>();
+            consumer.commitSync()
+                    .forEach((partition, result) ->
+                            result.ifPresent(failure -> failures.put(partition.partition(), failure)));
+            for (var record : records) {
+                String position = positionOf(record);
+                assertThat(unfinished).as("after %s", decisions).containsKey(position);
+                Entry entry = Objects.requireNonNull(unfinished.get(position));
+                verifyDelivery(entry, record);
+                if (!failures.containsKey(record.partition())) {
+                    onDecided(entry, decisionAbout(record));
+                    decisions.put(position, decisionAbout(record));
+                }
+            }
+            return List.copyOf(failures.values());
+        }
+
+        private AcknowledgeType decisionAbout(ConsumerRecord<String, String> record) {
+            return Scenario.pick(new SplittableRandom(seed + positionOf(record).hashCode()), DECISIONS);
+        }
+    }
+
+    private static String positionOf(ConsumerRecord<String, String> record) {
+        return record.partition() + "/" + record.offset();
+    }
+
+    private void verifyDelivery(Entry entry, ConsumerRecord<String, String> record) {
         assertThat(finished.contains(entry))
                 .as("%s is redelivered after its acknowledgement", entry.row())
                 .isFalse();
@@ -100,6 +163,9 @@ final class ShareGroup {
         assertThat((int) record.deliveryCount().orElseThrow())
                 .as("attempt of %s", entry.row())
                 .isGreaterThan(releaseCounts.getOrDefault(entry, 0));
+    }
+
+    private void onDecided(Entry entry, AcknowledgeType decision) {
         if (decision == AcknowledgeType.RELEASE) {
             releaseCounts.merge(entry, 1, Integer::sum);
         } else {
