@@ -17,8 +17,8 @@ Warms up each system, measures the systems in alternating rounds, and updates th
 scripts/bench.sh publishes nothing.
 The published parts take about three hours on two cores, and need 20 GiB of memory and 60 GB of free disk space.
 
-  --parts P,...        run only these parts (default: all of the following except kafka-transactions, rocketmq-tuning,
-                       leader-kill and fifo-pause)
+  --parts P,...        run only these parts (default: all of the following except kafka-share-consumer,
+                       kafka-transactions, rocketmq-tuning, leader-kill and fifo-pause)
                          throughput        batched sends of 1 KiB, 100 B and 10 B against Kafka, and the disk's write limit
                          throughput-1k     the same with only 1 KiB
                          throughput-10     only the sends of 10 B
@@ -30,6 +30,9 @@ The published parts take about three hours on two cores, and need 20 GiB of memo
                          kafka-producer    only the tuned ProducerPerformance, against Kafka with and without fsync and
                                            TLS, and with Argosy also without them; kafka-tools-fsync is another name for it
                          kafka-consumer    only ConsumerPerformance: large batches, default batches and three consumer groups
+                         kafka-share-consumer
+                                           ShareConsumerPerformance with one consumer and with four, against Kafka; implies
+                                           --no-publish, and takes about 15 minutes
                          kafka-transactions
                                            ProducerPerformance with and without transactions, against Kafka; implies
                                            --no-publish, and takes less than 10 minutes with --rounds 3
@@ -186,7 +189,7 @@ for part in ${parts//,/ }; do
     throughput | throughput-1k | throughput-10 | latency | backlog | fsync) add_part kafka ;;
     kafka-tools | kafka-producer | kafka-consumer) add_part kafka; configurations+=' argosy-kafka' ;;
     kafka-tools-fsync) part=kafka-producer; add_part kafka; configurations+=' argosy-kafka' ;;
-    kafka-transactions) add_part kafka; configurations+=' argosy-kafka' publish=no ;;
+    kafka-share-consumer | kafka-transactions) add_part kafka; configurations+=' argosy-kafka' publish=no ;;
     consume | end-to-end | delay) add_part kafka rabbitmq ;;
     remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;
     consume-grpc) add_part rocketmq; configurations+=' argosy-official' ;;

@@ -36,6 +36,8 @@ share.coordinator.state.topic.replication.factor=3
 # The highest limit of unacknowledged messages per partition that Kafka allows.
 group.share.partition.max.record.locks=10000
 group.share.max.partition.max.record.locks=10000
+# Permits a share group to ask for faster heartbeats. The default interval is unchanged.
+group.share.min.heartbeat.interval.ms=250
 # The default socket buffers of about 100 KiB would limit replication over a link with delay.
 socket.send.buffer.bytes=-1
 socket.receive.buffer.bytes=-1

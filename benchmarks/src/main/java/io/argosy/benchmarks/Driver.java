@@ -50,6 +50,7 @@ public interface Driver extends Closeable {
         /**
          * Reads the topic from its start in a new consumer group, or in as many at once as the option
          * {@code consumerGroups} says. The rate counts the messages of all groups, and excludes the time to join.
+         * With the option {@code shareConsumers}, that many consumers read and acknowledge in one new share group.
          */
         double consume(String topic, long messages) throws Exception;
     }

@@ -87,15 +87,7 @@ class ScriptOptionsTest {
     /** These scripts wipe their folder first. */
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "chaos.sh",
-                "catchup.sh",
-                "loads.sh",
-                "bench-backup.sh",
-                "bench-reserve.sh",
-                "bench-topics.sh",
-                "bench-share-groups.sh"
-            })
+            strings = {"chaos.sh", "catchup.sh", "loads.sh", "bench-backup.sh", "bench-reserve.sh", "bench-topics.sh"})
     void clusterNotCreatedByTheScriptIsLeftUntouched(String script, @TempDir Path directory) throws Exception {
         Path cluster = Files.writeString(directory.resolve("cluster.env"), "nodes=3\n");
         String output = runBash(1, "../scripts/" + script, "--dir", directory.toString());

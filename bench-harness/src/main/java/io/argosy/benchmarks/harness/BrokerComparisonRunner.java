@@ -47,6 +47,7 @@ final class BrokerComparisonRunner {
         KAFKA_PRODUCER,
         KAFKA_TOOLS,
         KAFKA_CONSUMER,
+        KAFKA_SHARE_CONSUMER,
         KAFKA_TRANSACTIONS,
         FSYNC,
         REMOTING,
@@ -109,6 +110,7 @@ final class BrokerComparisonRunner {
     private static final int FAILURES_MAX = 2;
     private static final long BACKLOG_MESSAGES = 1_000_000;
     private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
+    private static final long SMALL_FETCH_BACKLOG_MESSAGES = 200_000;
     private static final int WARM_UP_READS = 8;
     private static final int WARM_UP_IN_FLIGHT_MIN = 16;
 
@@ -190,6 +192,7 @@ final class BrokerComparisonRunner {
                             ComparisonWorkload.CONSUMER_TOOL_DEFAULTS,
                             ComparisonClients.kafkaToolsWithDefaults("tool-backlog-defaults"));
                 }
+                case KAFKA_SHARE_CONSUMER -> measureShareConsumerTool();
                 case KAFKA_TRANSACTIONS -> measureTransactions();
                 case FSYNC ->
                     measureOnNewTopic(
@@ -354,6 +357,40 @@ final class BrokerComparisonRunner {
             }
             measureReading(row, candidate, backlog, round);
         });
+    }
+
+    /** Alternates between one share consumer and four. */
+    private void measureShareConsumerTool() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.SHARE_CONSUMER_TOOL;
+        List<Candidate> candidates = candidates(name -> ComparisonClients.shareConsumers(name, 1), ARGOSY, KAFKA);
+        runAndDeleteTopics(row, candidates, Candidate::workload, (candidate, round) -> {
+            if (round == WARM_UP_ROUND) {
+                // The measured fetches are so large that the JIT compiler would need many minutes for a request's code.
+                Workload smallFetches = ComparisonClients.shareConsumersWithSmallFetches(candidate.name);
+                fillShareBacklog(candidate, smallFetches, SMALL_FETCH_BACKLOG_MESSAGES);
+                warmUp(row, candidate.with(smallFetches, WarmUpPolicy.atLeast(180)));
+                candidate.system.run(LoadWorkerRequest.deleteTopic(smallFetches));
+                fillShareBacklog(candidate, candidate.workload, TOOL_BACKLOG_MESSAGES);
+            }
+            warmUpAndMeasureShareConsumers(row, candidate, round, 1);
+            warmUpAndMeasureShareConsumers(ComparisonWorkload.SHARE_CONSUMER_TOOL_FOUR, candidate, round, 4);
+        });
+    }
+
+    private void fillShareBacklog(Candidate candidate, Workload backlog, long messages)
+            throws IOException, InterruptedException {
+        // A read of a smaller backlog could end before all consumers have joined.
+        double scaleFactor = Math.max(0.25, settings.scaleFactor);
+        candidate.system.run(LoadWorkerRequest.fillBacklog(backlog, (long) (messages * scaleFactor)));
+    }
+
+    private void warmUpAndMeasureShareConsumers(ComparisonWorkload row, Candidate candidate, int round, int consumers)
+            throws IOException, InterruptedException {
+        Workload workload = ComparisonClients.shareConsumers(candidate.name, consumers);
+        warmUp(row, candidate.with(workload, WarmUpPolicy.atLeast(60)));
+        if (round != WARM_UP_ROUND) {
+            measure(row, candidate, round, LoadWorkerRequest.drainBacklog(workload));
+        }
     }
 
     /** Reads the backlog once, or several times as a warm-up. */
@@ -600,7 +637,10 @@ final class BrokerComparisonRunner {
         while (!warmUp.isFinished(cpu)) {
             // Sends to a cold system time out if they queue for seconds, so at most one second of work is in flight.
             Workload limited = candidate.workload.withInFlightAtMost(Math.max(WARM_UP_IN_FLIGHT_MIN, (int) rate));
-            Map<String, Double> step = candidate.system.run(LoadWorkerRequest.produce(limited, 0, stepSeconds));
+            Map<String, Double> step = candidate.system.run(
+                    limited.hasShareConsumers()
+                            ? LoadWorkerRequest.drainBacklogFor(limited, stepSeconds)
+                            : LoadWorkerRequest.produce(limited, 0, stepSeconds));
             cpu.add(Objects.requireNonNull(step.get(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE)));
             rate = Objects.requireNonNull(step.get(ComparisonMetricNames.MESSAGES_PER_SECOND));
         }

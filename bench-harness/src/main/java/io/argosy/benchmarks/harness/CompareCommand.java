@@ -144,7 +144,9 @@ final class CompareCommand implements Callable<Integer> {
 
     private Map<String, ComparedSystem> systems(Duration settleMax) {
         Map<String, LocalBenchmarkCluster.Setup> setups = new HashMap<>();
-        setups.put(ComparisonResultLine.ARGOSY, instanceSetup("argosy", "fsync", 0, Map.of()));
+        // Kafka's admin client sets the start of each share group.
+        Map<String, String> localAdmin = Map.of("ARGOSY_CLIENT_KAFKA_LOCAL_ADMIN", "true");
+        setups.put(ComparisonResultLine.ARGOSY, instanceSetup("argosy", "fsync", 0, localAdmin));
         setups.put(ComparisonResultLine.ARGOSY_ASYNC, instanceSetup("argosy", "async-plaintext", 1, Map.of()));
         setups.put(ComparisonResultLine.KAFKA, instanceSetup("kafka", "default", 0, Map.of()));
         setups.put(ComparisonResultLine.KAFKA_FSYNC, instanceSetup("kafka", "fsync-tls", 1, Map.of()));

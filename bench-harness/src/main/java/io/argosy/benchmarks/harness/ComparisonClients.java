@@ -80,6 +80,27 @@ final class ComparisonClients {
         return kafkaTools(topic).withOption("consumerGroups", "3");
     }
 
+    /** Runs ShareConsumerPerformance with large batches and polls, which multiply Kafka's rate. */
+    static Workload shareConsumers(String system, int consumers) {
+        return inShareGroup(system, kafkaTools("share-backlog"), consumers, 5000);
+    }
+
+    /** Each fetch returns one batch of Kafka's default size. */
+    static Workload shareConsumersWithSmallFetches(String system) {
+        return inShareGroup(system, kafkaToolsWithDefaults("share-warm-up"), 4, 15);
+    }
+
+    private static Workload inShareGroup(String system, Workload tools, int consumers, int pollRecords) {
+        // The long linger fills every batch, so that all systems store the same backlog.
+        Workload workload = Workload.of(KAFKA, tools.options(), tools.topic(), 8)
+                .toEveryQueue()
+                .withOption("lingerMillis", "200")
+                .withOption("shareConsumers", Integer.toString(consumers))
+                .withOption("pollRecords", Integer.toString(pollRecords));
+        // Kafka assigns partitions only with a later heartbeat, so by default its consumers would start seconds apart.
+        return system.equals(KAFKA) ? workload.withOption("shareHeartbeatMillis", "250") : workload;
+    }
+
     /** Sends, consumes and acknowledges at maximum speed, with a system's own client, {@link #REMOTING} or {@link #GRPC}. */
     static Workload consumed(String client) {
         return switch (client) {

@@ -302,6 +302,8 @@ final class ComparisonTables {
                         + language.selectTranslation(", three consumer groups", "，三个消费者组");
             case CONSUMER_TOOL_DEFAULTS ->
                 consumerToolTitle() + language.selectTranslation(", default batches", "，默认大小的批次");
+            case SHARE_CONSUMER_TOOL -> "Kafka's ShareConsumerPerformance, 1 KiB, 8 partitions";
+            case SHARE_CONSUMER_TOOL_FOUR -> title(ComparisonWorkload.SHARE_CONSUMER_TOOL) + ", four consumers";
             case ROCKETMQ_TUNING -> title(ComparisonWorkload.CONSUME_REMOTING) + ", C1 compiler only";
             case DELAYED_THROUGHPUT -> delayedTitle(ComparisonWorkload.THROUGHPUT_1K);
             case DELAYED_CONSUME -> delayedTitle(ComparisonWorkload.CONSUME);

@@ -44,6 +44,9 @@ enum ComparisonWorkload {
     CONSUMER_TOOL(ComparisonResultLine.KAFKA),
     CONSUMER_TOOL_GROUPS(ComparisonResultLine.KAFKA),
     CONSUMER_TOOL_DEFAULTS(ComparisonResultLine.KAFKA),
+    SHARE_CONSUMER_TOOL(ComparisonResultLine.KAFKA),
+    /** Four consumers in one share group, in the rounds of {@link #SHARE_CONSUMER_TOOL}. */
+    SHARE_CONSUMER_TOOL_FOUR(ComparisonResultLine.KAFKA),
     DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
     DELAYED_CONSUME(ComparisonResultLine.KAFKA),
     DELAYED_END_TO_END(ComparisonResultLine.RABBITMQ),
@@ -107,6 +110,8 @@ enum ComparisonWorkload {
                     CONSUMER_TOOL,
                     CONSUMER_TOOL_GROUPS,
                     CONSUMER_TOOL_DEFAULTS,
+                    SHARE_CONSUMER_TOOL,
+                    SHARE_CONSUMER_TOOL_FOUR,
                     ROCKETMQ_TUNING -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
             case LATENCY -> List.of(P99);
             case LATENCY_EQUAL_LINGERS -> List.of(P99, TOTAL_CPU_PER_MESSAGE);
@@ -148,7 +153,9 @@ enum ComparisonWorkload {
                     PRODUCER_TOOL_ASYNC,
                     CONSUMER_TOOL,
                     CONSUMER_TOOL_GROUPS,
-                    CONSUMER_TOOL_DEFAULTS ->
+                    CONSUMER_TOOL_DEFAULTS,
+                    SHARE_CONSUMER_TOOL,
+                    SHARE_CONSUMER_TOOL_FOUR ->
                 List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
             case LATENCY_DURING_DRAIN ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);

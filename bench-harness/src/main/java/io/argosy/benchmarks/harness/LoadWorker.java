@@ -80,7 +80,7 @@ final class LoadWorker {
                         });
             case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
             case FILL -> fillBacklog(workload, request.messages());
-            case DRAIN -> workload.usesTools() ? drainWithTool(workload) : drainBacklog();
+            case DRAIN -> workload.usesTools() ? drainWithTool(workload, request.seconds()) : drainBacklog();
             case DELETE_TOPIC -> deleteTopic(workload);
         };
     }
@@ -151,12 +151,21 @@ final class LoadWorker {
         return window.endWithRate(messages, rate);
     }
 
-    private Map<String, Double> drainWithTool(Workload workload) throws Exception {
+    private Map<String, Double> drainWithTool(Workload workload, double seconds) throws Exception {
         Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
         Driver.Tools tools = driver(workload).tools().orElseThrow();
+        // Kafka divides the partitions among share consumers. One that has finished its partitions would be idle.
+        long messages = workload.hasShareConsumers() ? stored.messages / 2 : stored.messages;
+        Double previousRate = toolRates.get(workload.options());
+        if (seconds > 0 && previousRate != null) {
+            messages = Math.min(messages, (long) Math.ceil(previousRate * seconds));
+        }
         MeasurementWindow window = new MeasurementWindow();
-        double rate = tools.consume(stored.topic, stored.messages);
-        return window.endWithRate(stored.messages * workload.consumerGroups(), rate);
+        double rate = tools.consume(stored.topic, messages);
+        if (seconds > 0) {
+            toolRates.put(workload.options(), rate);
+        }
+        return window.endWithRate(messages * workload.consumerGroups(), rate);
     }
 
     private Map<String, Double> fillBacklog(Workload workload, long messages) throws Exception {

@@ -42,6 +42,11 @@ record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds,
         return new LoadWorkerRequest(Action.DRAIN, backlog, 0, 0, 0);
     }
 
+    /** Lets a tool read only as many messages as its previous read's rate allows in this time. */
+    static LoadWorkerRequest drainBacklogFor(Workload backlog, double seconds) {
+        return new LoadWorkerRequest(Action.DRAIN, backlog, 0, seconds, 0);
+    }
+
     static LoadWorkerRequest produceDuringDrain(Workload workload, double leadInSeconds, double seconds) {
         return new LoadWorkerRequest(Action.PRODUCE_DURING_DRAIN, workload, leadInSeconds, seconds, 0);
     }

@@ -84,6 +84,11 @@ record Workload(
         return Integer.parseInt(options.getOrDefault("consumerGroups", "1"));
     }
 
+    /** Returns whether {@link Driver.Tools} read a backlog in a share group. */
+    boolean hasShareConsumers() {
+        return options.containsKey("shareConsumers");
+    }
+
     LoadGenerator.LoadProfile profile() {
         SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
         return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, hasConsumer(), 0);

@@ -151,6 +151,23 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
+    void shareConsumersWarmUpByReadingAndThenAlternate() throws Exception {
+        ComparisonResults results = run(Part.KAFKA_SHARE_CONSUMER);
+
+        assertThat(recordedSteps).doesNotContain("PRODUCE");
+        assertThat(warmUpSeconds(results, ComparisonWorkload.SHARE_CONSUMER_TOOL, KAFKA))
+                .containsExactly(180.0, 60.0);
+        assertThat(lines)
+                .filteredOn(line -> line.round() == 1)
+                .extracting(line -> line.system() + " " + line.row())
+                .containsExactly(
+                        "argosy SHARE_CONSUMER_TOOL",
+                        "argosy SHARE_CONSUMER_TOOL_FOUR",
+                        "kafka SHARE_CONSUMER_TOOL",
+                        "kafka SHARE_CONSUMER_TOOL_FOUR");
+    }
+
+    @Test
     void noBacklogIsWrittenBetweenLatencyRounds() throws Exception {
         run(Part.LATENCY);
 

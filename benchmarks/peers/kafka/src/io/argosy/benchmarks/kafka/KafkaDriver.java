@@ -40,7 +40,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * {@code assign} (false; true assigns all partitions to the consumer, which then does not wait for a group rebalance),
  * {@code sendBufferBytes} (128 KiB), {@code consumer} (push selects the share consumer, which acknowledges the messages
  * of each poll with the next one), {@code retention} (segment keeps only the newest segment of each partition of a new
- * topic).
+ * topic), {@code shareHeartbeatMillis} (the heartbeat interval of a share group, whose assignment is then not delayed).
  */
 public final class KafkaDriver implements Driver {
 
@@ -142,7 +142,7 @@ public final class KafkaDriver implements Driver {
 
     @Override
     public Optional<Tools> tools() {
-        return Optional.of(new KafkaTools(setup));
+        return Optional.of(new KafkaTools(setup, this::newShareGroup));
     }
 
     @Override
@@ -193,22 +193,18 @@ public final class KafkaDriver implements Driver {
 
     @Override
     public Closeable consumer(String topic, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
-        String group = "bench-" + UUID.randomUUID();
         String start = fromStart ? "earliest" : "latest";
         Properties properties = new Properties();
         properties.put("bootstrap.servers", setup.endpoints());
-        properties.put("group.id", group);
         properties.put("max.poll.records", setup.option("pollRecords", 500));
         properties.put("receive.buffer.bytes", setup.option("receiveBufferBytes", 65_536));
         if (setup.option("consumer", "").equals("push")) {
-            var reset = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", start), AlterConfigOp.OpType.SET);
-            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(reset)))
-                    .all()
-                    .get();
+            properties.put("group.id", newShareGroup(start));
             var shared = new KafkaShareConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
             shared.subscribe(List.of(topic));
             return startPolling(shared::poll, shared::close, receiver);
         }
+        properties.put("group.id", "bench-" + UUID.randomUUID());
         properties.put("auto.offset.reset", start);
         var consumer = new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         if (Boolean.parseBoolean(setup.option("assign", "false"))) {
@@ -219,6 +215,28 @@ public final class KafkaDriver implements Driver {
             consumer.subscribe(List.of(topic));
         }
         return startPolling(consumer::poll, consumer::close, receiver);
+    }
+
+    private String newShareGroup(String start) throws Exception {
+        String group = "bench-" + UUID.randomUUID();
+        Map<String, String> settings = new HashMap<>(Map.of("share.auto.offset.reset", start));
+        String heartbeatMillis = setup.option("shareHeartbeatMillis", "");
+        if (!heartbeatMillis.isEmpty()) {
+            settings.put("share.heartbeat.interval.ms", heartbeatMillis);
+            settings.put("share.assignment.interval.ms", "0");
+        }
+        List<AlterConfigOp> changes = settings.entrySet().stream()
+                .map(each ->
+                        new AlterConfigOp(new ConfigEntry(each.getKey(), each.getValue()), AlterConfigOp.OpType.SET))
+                .toList();
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), changes))
+                .all()
+                .get();
+        if (!heartbeatMillis.isEmpty()) {
+            // The controller responds before the coordinator has the settings, which the first heartbeat needs.
+            Thread.sleep(Long.parseLong(heartbeatMillis));
+        }
+        return group;
     }
 
     private static Closeable startPolling(

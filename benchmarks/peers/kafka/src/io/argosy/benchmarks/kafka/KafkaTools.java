@@ -12,9 +12,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -27,11 +28,16 @@ import org.apache.kafka.tools.ProducerPerformance;
 import org.apache.kafka.tools.ShareConsumerPerformance;
 
 /** Runs Kafka's performance tools in this JVM, so that they stay JIT-compiled between runs. Not thread-safe. */
-record KafkaTools(Driver.Setup setup) implements Driver.Tools {
+record KafkaTools(Driver.Setup setup, ShareGroupFactory shareGroups) implements Driver.Tools {
     private static final int PAYLOADS = 1024;
     private static final String TIME_FORMAT = "yyyy-MM-dd'T'HH:mm:ss.SSSXXX";
     private static final Pattern SHARE_PROGRESS = Pattern.compile(
             ", (?<time>\\S+T\\S+)(?:, [\\d.]+){3}, (?<count>\\d+), \\d+ for share consumer (?<consumer>\\d)");
+
+    interface ShareGroupFactory {
+        /** Returns the name of a new share group that starts at {@code earliest} or {@code latest}. */
+        String create(String start) throws Exception;
+    }
 
     private interface Tool {
         void main(String[] arguments) throws Exception;
@@ -80,6 +86,10 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
     /** The rate covers the time from the first group's join to the last group's end, because groups can start apart. */
     @Override
     public double consume(String topic, long messages) throws Exception {
+        int shareConsumers = setup.option("shareConsumers", 0);
+        if (shareConsumers > 0) {
+            return consumeShared(topic, messages, shareConsumers);
+        }
         int groups = setup.option("consumerGroups", 1);
         List<String> lines = run(
                 arguments -> consumeInNewGroups(groups, arguments),
@@ -135,42 +145,54 @@ record KafkaTools(Driver.Setup setup) implements Driver.Tools {
         }
     }
 
-    /**
-     * Runs ShareConsumerPerformance. The rate covers the time from its first to its last progress report, because its own result
-     * includes the seconds that a consumer takes to join.
-     */
-    double consumeShared(String topic, String group, long messages, int consumers, int maxPollRecords)
-            throws Exception {
+    private double consumeShared(String topic, long messages, int consumers) throws Exception {
+        int pollRecords = setup.option("pollRecords", 500);
         List<String> lines = run(
                 ShareConsumerPerformance::main,
                 "--bootstrap-server=" + setup.endpoints(),
                 "--topic=" + topic,
-                "--group=" + group,
+                "--group=" + shareGroups.create("earliest"),
                 "--num-records=" + messages,
                 "--threads=" + consumers,
-                "--fetch-size=" + Math.max(1 << 20, maxPollRecords * 2048),
-                "--command-property=max.poll.records=" + maxPollRecords,
-                "--timeout=600000",
+                "--fetch-size=" + Math.max(1 << 20, pollRecords * 2048),
+                "--socket-buffer-size=-1",
+                "--command-property=max.poll.records=" + pollRecords,
+                "--timeout=60000",
                 "--show-detailed-stats",
                 "--reporting-interval=50",
                 "--date-format=" + TIME_FORMAT);
         if (lines.stream().anyMatch(line -> line.startsWith("WARNING"))) {
-            throw new IllegalStateException("not all of " + messages + " records were read: " + lines);
+            throw new IllegalStateException("not all of " + messages + " records were read; see the client's log");
         }
-        Map<String, LongSummaryStatistics> countsByConsumer = new HashMap<>();
-        var reportMillis = new LongSummaryStatistics();
-        Matcher report = SHARE_PROGRESS.matcher(String.join("\n", lines));
+        return rateAfterLastJoin(String.join("\n", lines), consumers);
+    }
+
+    /** Uses the progress reports, because the tool's own result includes the time that its consumers take to join. */
+    private static double rateAfterLastJoin(String output, int consumers) {
+        Map<String, NavigableMap<Long, Long>> countsByConsumer = new HashMap<>();
+        Matcher report = SHARE_PROGRESS.matcher(output);
         while (report.find()) {
-            reportMillis.accept(
-                    OffsetDateTime.parse(report.group("time")).toInstant().toEpochMilli());
+            long millis = OffsetDateTime.parse(report.group("time")).toInstant().toEpochMilli();
             countsByConsumer
-                    .computeIfAbsent(report.group("consumer"), consumer -> new LongSummaryStatistics())
-                    .accept(Long.parseLong(report.group("count")));
+                    .computeIfAbsent(report.group("consumer"), consumer -> new TreeMap<>())
+                    .put(millis, Long.parseLong(report.group("count")));
         }
-        long received = countsByConsumer.values().stream()
-                .mapToLong(counts -> counts.getMax() - counts.getMin())
-                .sum();
-        return received * 1000.0 / (reportMillis.getMax() - reportMillis.getMin());
+        long startMillis = Long.MIN_VALUE;
+        long endMillis = Long.MIN_VALUE;
+        for (NavigableMap<Long, Long> counts : countsByConsumer.values()) {
+            startMillis = Math.max(startMillis, counts.firstKey());
+            endMillis = Math.max(endMillis, counts.lastKey());
+        }
+        if (countsByConsumer.size() < consumers || startMillis == endMillis) {
+            throw new IllegalStateException(
+                    "the read ended before all " + consumers + " consumers had received records");
+        }
+        long received = 0;
+        for (NavigableMap<Long, Long> counts : countsByConsumer.values()) {
+            received += counts.lastEntry().getValue()
+                    - counts.floorEntry(startMillis).getValue();
+        }
+        return received * 1000.0 / (endMillis - startMillis);
     }
 
     /** Returns the tool's output, and copies it to the log. */
