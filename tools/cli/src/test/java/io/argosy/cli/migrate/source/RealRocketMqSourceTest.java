@@ -196,10 +196,7 @@ final class RealRocketMqSourceTest {
                     .containsExactly("id-open"));
 
             // A status check copies the half message. The producer still commits the original.
-            await().until(() -> readAll(broker, SystemTopics.HALF_MESSAGES).stream()
-                            .filter(half -> half.id().equals("id-open"))
-                            .count()
-                    > 1);
+            await().until(() -> halfMessageCount(broker, "id-open") > 1);
             assertThat(pending.openTransactions()).hasSize(1);
             assertThat(broker.pending(Set.of("payments"), Set.of()).openTransactions())
                     .extracting(PendingMessages.OpenTransaction::messageId)
@@ -209,7 +206,19 @@ final class RealRocketMqSourceTest {
             assertThat(readAll(broker, queue))
                     .extracting(StoredRemotingMessage::id)
                     .containsExactly("id-committed", "id-open");
+
+            // The checker passes that outcome, and continues to copy the half message.
+            long count = halfMessageCount(broker, "id-open");
+            await().until(() -> halfMessageCount(broker, "id-open") >= count + 2);
+            assertThat(broker.pending(Set.of("payments"), Set.of()).openTransactions())
+                    .isEmpty();
         }
+    }
+
+    private static long halfMessageCount(SourceBroker broker, String id) {
+        return readAll(broker, SystemTopics.HALF_MESSAGES).stream()
+                .filter(half -> half.id().equals(id))
+                .count();
     }
 
     private static void checkPendingMessages(
