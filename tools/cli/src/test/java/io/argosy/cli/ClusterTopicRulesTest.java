@@ -253,6 +253,26 @@ final class ClusterTopicRulesTest extends GrowingCluster {
     }
 
     @Test
+    @Order(1)
+    void drainingBrokerGroupGetsNoFurtherCopyAndNoTopicThatCannotLeaveIt() throws IOException {
+        ok(update("g1", "staying", 2, ""));
+        runOk("g1", "broker-group drain g2 --yes");
+        try {
+            ok(update("g2", "staying", 3, ""));
+            assertThat(copies("staying")).isEqualTo(Map.of("g1", "NORMAL 3"));
+
+            assertThat(update("g2", "stuck", 1, FIFO).remark()).contains("g2 is being drained");
+            assertThat(copies("stuck")).isEmpty();
+
+            // A request for the whole cluster can reach the draining broker group first.
+            ok(update("g2", "movable", 1, ""));
+            ok(update("g1", "movable", 1, ""));
+        } finally {
+            runOk("g1", "broker-group undrain g2");
+        }
+    }
+
+    @Test
     @Order(2)
     void outageOfTheHostAllowsOnlyTheDocumentedRecovery() throws Exception {
         ok(update("g2", "lost", 1, FIFO));

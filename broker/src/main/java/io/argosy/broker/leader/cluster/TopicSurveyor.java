@@ -13,6 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,8 +86,20 @@ public final class TopicSurveyor {
         return survey(topic, immovableHost, /* delaysSend= */ true);
     }
 
-    /** Returns what is known without a request, which concerns only the broker groups that are down and may host the topic. */
-    public TopicCopies recall(String topic, Optional<String> absentHost) {
+    /**
+     * Returns what is known without a survey, which concerns only the broker groups that are down and may host the topic. A broker
+     * group that has just joined looks absent until the cached routes include it, so they are refreshed before a rejection.
+     */
+    public CompletableFuture<TopicCopies> recall(
+            String topic, Supplier<Optional<String>> absentHost, Predicate<TopicCopies> causesRejection) {
+        TopicCopies known = recall(topic, absentHost.get());
+        if (known.absent().isEmpty() || !causesRejection.test(known)) {
+            return CompletableFuture.completedFuture(known);
+        }
+        return members.refresh().thenApply(refreshed -> recall(topic, absentHost.get()));
+    }
+
+    private TopicCopies recall(String topic, Optional<String> absentHost) {
         Set<String> unavailableHosts = new TreeSet<>();
         for (TopicQueues route : members.nameServers().placements(topic)) {
             if (!route.group().available()) {

@@ -131,6 +131,20 @@ record CopyRules(String name, Optional<TopicView> local, TopicCopies others) {
         });
     }
 
+    /** A tool that asks every broker group stops at an error, so a new topic that can be drained is accepted. */
+    void requireNoObstacleToDrain(TopicCopy wanted) {
+        String reason = "broker group " + others.ownGroup() + " is being drained";
+        Map<String, TopicCopy> copies = others.byHost();
+        if (!copies.isEmpty()) {
+            throw conflictWith(copies.keySet().iterator().next(), reason + ", so it gets no copy of topic " + name);
+        }
+        if (wanted.ordered() || singleHostReason(wanted).isPresent()) {
+            throw new Rejection(
+                    PRECONDITION,
+                    reason + ", and topic " + name + " could not leave it. Create the topic in another broker group");
+        }
+    }
+
     void requireAllHostsReachable() {
         requireReachable(others.unreachable());
     }

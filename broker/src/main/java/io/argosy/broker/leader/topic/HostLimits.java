@@ -15,6 +15,10 @@ public interface HostLimits {
         return false;
     }
 
+    default boolean isDraining() {
+        return false;
+    }
+
     default boolean hasRoomForQueues(int more) {
         return true;
     }

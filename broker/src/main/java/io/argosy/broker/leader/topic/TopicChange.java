@@ -60,9 +60,15 @@ public sealed interface TopicChange {
      * @param forcesUnpin whether unread records are no reason to keep the pin
      * @param partitionCount the new size of the partition map; 0 to keep it
      * @param partitionGroups further broker groups that may get added partitions
+     * @param followsPin whether this is a dry run, in whose real run another host has pinned a spread topic first
      */
     record Alter(
-            String name, TopicSettings settings, boolean forcesUnpin, int partitionCount, List<String> partitionGroups)
+            String name,
+            TopicSettings settings,
+            boolean forcesUnpin,
+            int partitionCount,
+            List<String> partitionGroups,
+            boolean followsPin)
             implements TopicChange {
 
         boolean pins() {
@@ -134,8 +140,10 @@ public sealed interface TopicChange {
      *
      * @param isFirstStep whether the caller cannot have restored any of the other copies yet
      * @param changedMillis the time of the copy's settings; 0 if the caller wants them to replace those of other hosts
+     * @param isImporting whether the copy was deleted during an import, so that it returns closed to clients
      */
-    record Restore(String name, TopicCopy copy, boolean isFirstStep, long changedMillis) implements TopicChange {
+    record Restore(String name, TopicCopy copy, boolean isFirstStep, long changedMillis, boolean isImporting)
+            implements TopicChange {
         @Override
         public Optional<TopicCopy> claim(Optional<TopicView> local) {
             return Optional.of(copy);

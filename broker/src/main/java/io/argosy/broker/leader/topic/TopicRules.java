@@ -69,17 +69,24 @@ public final class TopicRules {
             return alter(alteration);
         }
         if (change instanceof TopicChange.Restore restore) {
-            if (restore.isFirstStep()) {
-                copyRules().requireSameQueueList(restore.copy(), /* extendsUnusedList= */ true);
-            }
-            copyRules().admit(restore.copy());
-            if (restore.isFirstStep()) {
-                copyRules().requireNoOlderSettings(restore.changedMillis());
-            }
+            restore(restore);
         } else {
             steps.addAll(copyRules().deleteCopies((TopicChange.Delete) change));
         }
         return accept(TopicSettings.NONE, Optional.empty());
+    }
+
+    private void restore(TopicChange.Restore change) {
+        if (!change.isFirstStep()) {
+            copyRules().admit(change.copy());
+            return;
+        }
+        if (!change.isImporting()) {
+            copyRules().requireNoImport();
+        }
+        copyRules().requireSameQueueList(change.copy(), /* extendsUnusedList= */ true);
+        copyRules().admit(change.copy());
+        copyRules().requireNoOlderSettings(change.changedMillis());
     }
 
     public static String noSuchTopicText(String name) {
@@ -110,6 +117,9 @@ public final class TopicRules {
             // A migration creates its own copies as an operator.
             if (local.isEmpty() && change.source() != Source.OPERATOR) {
                 copyRules().requireNoImport();
+            }
+            if (change.source() == Source.BROADCAST && limits.isDraining()) {
+                copyRules().requireNoObstacleToDrain(copy);
             }
             TopicCopies rivals = change.source() == Source.OPERATOR ? others.withoutAbsentHost() : others;
             new CopyRules(name, local, rivals).admit(copy);
@@ -194,7 +204,7 @@ public final class TopicRules {
                 || !change.partitionGroups().stream().allMatch(others.ownGroup()::equals)) {
             return change;
         }
-        return new Alter(name, change.settings().withQueueCount(change.partitionCount()), false, 0, List.of());
+        return new Alter(name, change.settings().withQueueCount(change.partitionCount()), false, 0, List.of(), false);
     }
 
     /** Adds the steps that precede the new settings. Returns whether the topic has a partition map afterwards. */
@@ -207,9 +217,10 @@ public final class TopicRules {
             planCopies(change, topic, others.after(copy -> copy.isPartOf(mapped.map()) ? copy.unpinned() : copy));
             return false;
         }
+        boolean getsPin = (change.pins() || change.followsPin()) && limits.allStoreMaps();
         if (placement instanceof Placement.Mapped
                 || change.addsPartitions()
-                || (placement instanceof Placement.Spread && change.pins() && limits.allStoreMaps())) {
+                || (placement instanceof Placement.Spread && getsPin)) {
             planMap(change, topic, placement);
             return true;
         }

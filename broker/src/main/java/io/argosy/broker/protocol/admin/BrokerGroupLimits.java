@@ -41,6 +41,12 @@ class BrokerGroupLimits implements HostLimits {
     }
 
     @Override
+    public boolean isDraining() {
+        return broker.leader().brokerGroups().stream()
+                .anyMatch(cluster -> cluster.dependencies().ownGroup().get().draining());
+    }
+
+    @Override
     public boolean hasRoomForQueues(int more) {
         return broker.topics().hasRoomForQueues(more);
     }

@@ -302,7 +302,8 @@ record TopicChangeHandler(AdminDependencies broker, InstantSource clock) {
                 UndeleteHandler.nameAfterUndelete(request),
                 TopicCopy.of(topic),
                 request.getDryRun() || request.getOnlyCopy(),
-                request.getReplace() ? 0 : topic.changedMillis());
+                request.getReplace() ? 0 : topic.changedMillis(),
+                topic.isImporting());
         run(call).decide(change, plan -> restore.run());
     }
 

@@ -18,7 +18,6 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.TopicType;
-import io.argosy.wire.route.TopicPlacementPolicy;
 import io.grpc.MethodDescriptor;
 import java.time.InstantSource;
 import java.util.List;
@@ -80,17 +79,12 @@ record TopicChangeRun(
             decide(change, TopicCopies.none(broker.groupName()), next);
             return;
         }
-        TopicCopies known = recall(cluster, name);
-        if (!known.absent().isEmpty() && plan(change, known) instanceof TopicPlan.Rejected) {
-            // A broker group that has just joined looks absent until the cached routes include it.
-            call.after(cluster.members().refresh(), members -> decide(change, recall(cluster, name), next));
-        } else {
-            decide(change, known, next);
-        }
-    }
-
-    private static TopicCopies recall(BrokerGroupCluster cluster, String name) {
-        return cluster.topicSurveyor().recall(name, cluster.immovableTopics().absentHostOf(name));
+        var known = cluster.topicSurveyor()
+                .recall(
+                        name,
+                        () -> cluster.immovableTopics().absentHostOf(name),
+                        others -> plan(change, others) instanceof TopicPlan.Rejected);
+        call.after(known, others -> decide(change, others, next));
     }
 
     private TopicPlan plan(TopicChange change, TopicCopies others) {
@@ -126,23 +120,7 @@ record TopicChangeRun(
                 .map(AdminResponses::failedPrecondition)
                 .ifPresentOrElse(
                         rejected, () -> runInTurn(plan.steps(), step -> run(step, request), () -> next.accept(plan)));
-        TopicChange change = new TopicRequestDecoder(broker).decode(request);
-        if (mode != Mode.REAL && mayFollowPinOfOwner(request)) {
-            decideAlone(change, runSteps);
-        } else {
-            decide(change, runSteps);
-        }
-    }
-
-    /**
-     * A tool that sends a change to all hosts sets its time. It compacts a spread topic only together with a pin, which only the
-     * owner's request contains. In a dry run, the other hosts do not have that pin yet.
-     */
-    private static boolean mayFollowPinOfOwner(AlterTopicRequest request) {
-        return request.getChangedMillis() != 0
-                && TopicPlacementPolicy.isCompacted(request.getCompaction())
-                && !request.getPin()
-                && !request.getUnpin();
+        decide(new TopicRequestDecoder(broker).decode(request, mode != Mode.REAL), runSteps);
     }
 
     private CompletableFuture<AdminStatus> run(Step step, AlterTopicRequest request) {

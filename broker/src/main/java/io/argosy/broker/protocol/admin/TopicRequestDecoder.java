@@ -15,6 +15,7 @@ import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +52,7 @@ record TopicRequestDecoder(AdminDependencies broker) {
         return new Create(request.getName(), settings, Source.SPREAD, List.of());
     }
 
-    Alter decode(AlterTopicRequest request) {
+    Alter decode(AlterTopicRequest request, boolean isDryRun) {
         TopicSettings settings = TopicProtoConverter.toSettings(request);
         if (request.getPin() || request.getUnpin()) {
             settings = settings.withPinned(Optional.of(request.getPin()));
@@ -65,7 +66,20 @@ record TopicRequestDecoder(AdminDependencies broker) {
                 settings,
                 request.getForceUnpin(),
                 request.getPartitionCount(),
-                request.getPartitionGroupsList());
+                request.getPartitionGroupsList(),
+                isDryRun && mayFollowPinOfOwner(request));
+    }
+
+    /**
+     * A tool that sends a change to several hosts sets its time. It compacts a spread topic only together with a pin. Only the
+     * owner's request contains that pin and the number of queues.
+     */
+    private static boolean mayFollowPinOfOwner(AlterTopicRequest request) {
+        return request.getChangedMillis() != 0
+                && TopicPlacementPolicy.isCompacted(request.getCompaction())
+                && request.getQueueCount() == 0
+                && !request.getPin()
+                && !request.getUnpin();
     }
 
     /** Returns why the request is incomplete, or does not fit into one log entry. */

@@ -56,7 +56,7 @@ class TopicRulesTest {
         assertRejected(plan(creation(TopicType.FIFO, Source.BROADCAST), others), Cause.TEMPORARY, "g2");
         assertRejected(plan(creation(TopicType.NORMAL, Source.AUTOMATIC), others), Cause.TEMPORARY, "g2");
         assertRejected(
-                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, 0), others),
+                plan(new TopicChange.Restore(TOPIC, copy(TopicType.NORMAL, 2), true, 0, false), others),
                 Cause.TEMPORARY,
                 "g2");
     }
@@ -69,9 +69,9 @@ class TopicRulesTest {
         for (Source source : List.of(Source.OPERATOR, Source.BROADCAST)) {
             plans.add(plan(creation(type, source), others));
         }
-        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, 0), others));
+        plans.add(plan(new TopicChange.Restore(TOPIC, copy(type, 2), true, 0, false), others));
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
-        plans.add(plan(new Alter(TOPIC, settings(type, 4), false, 0, List.of()), others));
+        plans.add(plan(new Alter(TOPIC, settings(type, 4), false, 0, List.of(), false), others));
 
         if (type == TopicType.NORMAL) {
             assertThat(plans).hasOnlyElementsOfType(Accepted.class);
@@ -141,7 +141,9 @@ class TopicRulesTest {
 
     @Test
     void laterStepOfAnUndeletionJoinsTheCopiesOfTheEarlierOnes() {
-        accepted(new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, 0), orderedOnSecond(Map.of(), true));
+        accepted(
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(2)), false, 0, false),
+                orderedOnSecond(Map.of(), true));
     }
 
     private static TopicSettings ordered(int queueCount) {
@@ -154,7 +156,7 @@ class TopicRulesTest {
                 new Create(TOPIC, ordered(queueCount), Source.OPERATOR, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.BROADCAST, List.of()),
                 new Create(TOPIC, ordered(queueCount), Source.SPREAD, List.of()),
-                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, 0));
+                new TopicChange.Restore(TOPIC, TopicCopy.of(ordered(queueCount)), true, 0, false));
     }
 
     private static TopicCopies orderedOnSecond(Map<String, Integer> otherHostQueues, boolean isUsed) {
@@ -181,7 +183,7 @@ class TopicRulesTest {
     @Test
     void newTypeGoesToEveryHostThatIsNotAlreadyChanging() {
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
-        var change = new Alter(TOPIC, settings(TopicType.PRIORITY, 2), false, 0, List.of());
+        var change = new Alter(TOPIC, settings(TopicType.PRIORITY, 2), false, 0, List.of(), false);
         Optional<TopicCopy> second = Optional.of(copy(TopicType.NORMAL, 2));
 
         assertThat(accepted(change, reportedBySecond(second, List.of())).steps())
@@ -196,11 +198,11 @@ class TopicRulesTest {
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
         leader.commit(new ConfigureTopic(1, TOPIC, TopicSettings.PIN));
 
-        Accepted here = accepted(new Alter(TOPIC, TopicSettings.NONE, false, 4, List.of("g1")), ALONE);
+        Accepted here = accepted(new Alter(TOPIC, TopicSettings.NONE, false, 4, List.of("g1"), false), ALONE);
         assertThat(here.settings().queueCount()).hasValue(4);
         assertThat(here.steps()).containsExactly(new TopicPlan.RecoverMap());
 
-        Accepted elsewhere = accepted(new Alter(TOPIC, TopicSettings.NONE, false, 4, List.of("g2")), ALONE);
+        Accepted elsewhere = accepted(new Alter(TOPIC, TopicSettings.NONE, false, 4, List.of("g2"), false), ALONE);
         assertThat(elsewhere.settings().queueCount()).isEmpty();
         assertThat(elsewhere.steps()).containsExactly(new TopicPlan.AddPartitions(4, List.of("g2"), false));
     }
@@ -211,7 +213,7 @@ class TopicRulesTest {
         assertThat(mapped.claim(Optional.empty())).isEmpty();
 
         leader.commit(new CreateTopic(1, TOPIC, 2, Duration.ofDays(3)));
-        var larger = new Alter(TOPIC, settings(TopicType.NORMAL, 4), false, 0, List.of());
+        var larger = new Alter(TOPIC, settings(TopicType.NORMAL, 4), false, 0, List.of(), false);
         assertThat(larger.claim(leader.topics.topic(TOPIC))).isEmpty();
     }
 

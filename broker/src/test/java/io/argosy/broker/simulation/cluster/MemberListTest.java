@@ -85,6 +85,27 @@ final class MemberListTest {
     }
 
     @Test
+    void brokerGroupThatOnlyTheDirectoryListsIsLookedUpBeforeItCausesARejection() {
+        SimulatedLeader leader = world.leader("g1");
+        world.start("g3");
+        world.isolated.add("g3");
+        world.refreshRoutes(world.leader("g2"));
+        world.run(10_000);
+        leader.nameServers.refresher = task -> {
+            world.isolated.clear();
+            world.refreshRoutes(leader);
+            task.run();
+        };
+        var surveyor = leader.cluster.topicSurveyor();
+
+        var harmless = world.await(surveyor.recall("orders", Optional::empty, others -> false));
+        var decisive = world.await(surveyor.recall("orders", Optional::empty, others -> true));
+
+        assertThat(harmless.absent()).containsExactly("g3");
+        assertThat(decisive.unreachable()).isEmpty();
+    }
+
+    @Test
     void forgottenBrokerGroupIsNoMemberAlthoughANameServerListsIt() {
         registerPeer(new Replica(1, "g2", 1, "g2", false));
         world.stop("g2");
