@@ -90,16 +90,11 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
         targets.requireSupported(FeatureLevelCheck.of(change), places.keySet());
-        TopicChangePlanner.reservedSpaceCheckRequest(change)
-                .ifPresent(check -> targets.sendToEachBrokerGroup(
-                                places.keySet(),
-                                AdminGrpc.getAlterTopicMethod(),
-                                any -> check,
-                                "altering topic " + name)
-                        .forEach((where, response) -> requireReservedSpaceApplied(
-                                check.getReserveBytes(), where, response.getTopic(), "nothing was changed: ")));
         Map<String, AlterTopicRequest> requests =
                 whole.requestsByBrokerGroup(targets.calls().now().toEpochMilli());
+        if (requests.size() > 1 || change.getReserveBytes() != 0) {
+            requests.forEach(this::requireAccepted);
+        }
         Map<String, AlterTopicResponse> done = new TreeMap<>();
         List<String> owner = whole.mapOwner().stream().toList();
         for (List<String> step : List.of(
@@ -132,6 +127,26 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                                     queues.put(where, map.partitionsOf(where).size())));
         }
         awaitRoute(name, queues);
+    }
+
+    private void requireAccepted(String host, AlterTopicRequest change) {
+        AlterTopicResponse response;
+        try {
+            response = preview(host, change, /* audited= */ false);
+        } catch (ArgosyException.Refused rejection) {
+            response = preview(host, change, /* audited= */ true);
+        }
+        if (AdminBrokerGroupTargets.isSuccess(response)) {
+            requireReservedSpaceApplied(change.getReserveBytes(), host, response.getTopic(), "nothing was changed: ");
+        }
+    }
+
+    private AlterTopicResponse preview(String host, AlterTopicRequest change, boolean audited) {
+        return targets.request(
+                host,
+                AdminGrpc.getAlterTopicMethod(),
+                TopicChangePlanner.previewRequest(change, audited),
+                "altering topic " + change.getName());
     }
 
     /**

@@ -1,10 +1,13 @@
 package io.argosy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.change.CreateTopic;
+import io.argosy.broker.BrokerInternals;
+import io.argosy.client.TopicOptions;
 import io.argosy.proto.v1.ChangeImportRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -102,9 +105,38 @@ final class TopicDryRunTest extends GrowingCluster {
             """)
     void topicKeepsItsShapeDuringAnImport(String topic, String change) throws IOException {
         createTopic(topic + " --queues 2 --broker-group g1");
+        beginImport(topic, "g1");
+
+        assertRejected("topic " + change, "is being copied from RocketMQ");
+        runOk("g1", "topic alter " + topic + " --retention 30d");
+    }
+
+    @Test
+    void deletedCopyIsNotRestoredBesideAnImport() throws IOException {
+        createTopic("arriving --queues 2 --broker-group g2");
+        runOk("g1", "topic delete arriving --yes");
+        createTopic("arriving --queues 2 --broker-group g1");
+        beginImport("arriving", "g1");
+
+        assertFails(CliExitCodes.REJECTED, "topic undelete arriving --broker-group g2", "being copied from RocketMQ");
+    }
+
+    @Test
+    void deletedCopyOfAnImportIsRestored() throws IOException {
+        createTopic("resumed --queues 4 --groups 2");
+        beginImport("resumed", "g1");
+        beginImport("resumed", "g2");
+        runOk("g1", "topic delete resumed --broker-group g2 --yes");
+
+        runOk("g1", "topic undelete resumed --broker-group g2");
+
+        runOk("g1", "topic describe resumed --broker-group g2").assertErrContains("being copied from RocketMQ");
+    }
+
+    private void beginImport(String topic, String brokerGroup) {
         try (var admin = Run.connectionOptions("-e " + nameServerAddress(), "--secret-file=" + secretFile)
                 .openAdminClient()) {
-            var host = admin.groups(List.of("g1")).get(0);
+            var host = admin.groups(List.of(brokerGroup)).get(0);
             var begin = ChangeImportRequest.newBuilder()
                     .setName(topic)
                     .setTopicId(
@@ -112,24 +144,39 @@ final class TopicDryRunTest extends GrowingCluster {
                     .setBeginWithQueues(2);
             admin.request(host, stub -> stub.changeImport(begin.build()));
         }
+    }
 
-        assertRejected("topic " + change, "is being copied from RocketMQ");
-        runOk("g1", "topic alter " + topic + " --retention 30d");
+    @Test
+    void oneHostOfASpreadTopicIsNotCompactedWhileItGrows() throws IOException {
+        createTopic("halves --groups 2 --queues 4");
+
+        assertRejected("topic alter halves --cleanup-policy compact --queues +1 --broker-group g1", "pin the topic");
     }
 
     /** The second host could not be compacted alone, but its change follows the owner's pin. */
-    @Test
-    void spreadTopicIsPinnedAndCompactedAtOnce() throws IOException {
-        createTopic("rates --groups 2 --queues 4");
+    @ParameterizedTest
+    @CsvSource({"rates, --no-ordered", "quotes, --ordered"})
+    void spreadTopicIsPinnedAndCompactedAtOnce(String name, String order) throws IOException {
+        createTopic(name + " --groups 2 --queues 4 " + order);
+        if (order.equals("--ordered")) {
+            // Each copy must have the other host in its queue list.
+            TestClusters.awaitCommand()
+                    .until(() -> brokers.values().stream()
+                            .map(broker ->
+                                    BrokerInternals.stateOf(broker).topics().topic(name))
+                            .allMatch(copy -> copy.orElseThrow()
+                                    .missingHostText(host -> false)
+                                    .isPresent()));
+        }
         JsonNode before = runForJson("export");
 
-        runOk("g1", "topic alter rates --pin --cleanup-policy compact --dry-run")
+        runOk("g1", "topic alter " + name + " --pin --cleanup-policy compact --dry-run")
                 .assertErrContains("note: one partition map numbers the queues of all hosts");
-        runOk("g1", apply("{rates: {pin: true, cleanup-policy: compact}}") + " --dry-run");
+        runOk("g1", apply("{" + name + ": {pin: true, cleanup-policy: compact}}") + " --dry-run");
         assertThat(runForJson("export")).isEqualTo(before);
 
-        runOk("g1", "topic alter rates --pin --cleanup-policy compact --yes");
-        JsonNode topic = runForJson("export").path("topics").path("rates");
+        runOk("g1", "topic alter " + name + " --pin --cleanup-policy compact --yes");
+        JsonNode topic = runForJson("export").path("topics").path(name);
         assertThat(topic.path("pin").asBoolean()).isTrue();
         assertThat(topic.path("cleanup-policy").asText()).isEqualTo("compact");
     }
@@ -225,6 +272,25 @@ final class TopicDryRunTest extends GrowingCluster {
         cli.apply("topic " + change + " --queues 6 --yes").assertSucceeded();
     }
 
+    @Test
+    @Order(Order.DEFAULT + 2)
+    void javaAdminChangesNoHostIfOneRejectsTheChange() throws IOException {
+        Function<String, Run> cli = userWithQueueQuota("dairy", 8);
+        cli.apply("topic create dairy-spread --groups 2 --queues 2").assertSucceeded();
+        cli.apply("topic create dairy-other --broker-group g2 --queues 6").assertSucceeded();
+        JsonNode before = runForJson("export");
+
+        try (var client = TestClusters.clientBuilder(nameServerAddress())
+                .accessKey("dairy", secretOf("dairy"))
+                .build()) {
+            assertThatThrownBy(() -> client.admin().alterTopic("dairy-spread", new TopicOptions().queues(8)))
+                    .hasMessageContaining("quota queues: 8");
+            assertThat(runForJson("export")).isEqualTo(before);
+
+            client.admin().alterTopic("dairy-spread", new TopicOptions().queues(4));
+        }
+    }
+
     /** The default of 8 queues applies to the whole topic, so each part has 4. */
     @Test
     @Order(Order.DEFAULT + 2)
@@ -316,7 +382,7 @@ final class TopicDryRunTest extends GrowingCluster {
 
     /** Returns the CLI of a new user who manages the topics that begin with its name, once both broker groups know the user. */
     private Function<String, Run> userWithQueueQuota(String user, int queues, String... options) throws IOException {
-        Path secret = Files.writeString(directory.resolve(user + ".secret"), "a-secret-of-the-user-" + user);
+        Path secret = Files.writeString(directory.resolve(user + ".secret"), secretOf(user));
         runOk("g1", ("user create " + user + " --secret-from " + secret + " " + String.join(" ", options)).strip());
         runOk("g1", "user alter " + user + " --queues " + queues);
         runOk("g1", "acl grant " + user + " manage topic:" + user + "*");
@@ -329,6 +395,10 @@ final class TopicDryRunTest extends GrowingCluster {
                             .assertFailed(CliExitCodes.REJECTED, "quota queues: " + queues));
         }
         return cli;
+    }
+
+    private static String secretOf(String user) {
+        return "a-secret-of-the-user-" + user;
     }
 
     private String apply(String topics) throws IOException {

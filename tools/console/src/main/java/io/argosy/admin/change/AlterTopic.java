@@ -66,6 +66,10 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        if (request.getReserveBytes() != 0) {
+            // All hosts would copy a reserve that only one of them accepts.
+            return reviewedBy(consequences -> {}).apply(admin, fanOut);
+        }
         return execute(admin, fanOut, checkedRequests(admin, fanOut));
     }
 
@@ -141,14 +145,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
 
     private static AlterTopicResponse sendPreview(
             AdminClient admin, Group host, AlterTopicRequest change, boolean audited) {
-        var check = AlterTopicRequest.newBuilder().setName(change.getName()).setCheckReserveOnly(true);
-        if (change.hasReserveBytes()) {
-            check.setReserveBytes(change.getReserveBytes());
-        }
-        return admin.request(
-                host,
-                stub -> stub.alterTopic(
-                        check.setPreview(change).setAudited(audited).build()));
+        var preview = TopicChangePlanner.previewRequest(change, audited);
+        return admin.request(host, stub -> stub.alterTopic(preview));
     }
 
     private List<GroupResult<AlterTopicResponse>> previews(AdminClient admin, BrokerGroupFanOut fanOut) {
@@ -163,6 +161,13 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         var previews = fanOut.query(
                 admin, List.copyOf(requests.keySet()), host -> preview.apply(host, requireNonNull(requests.get(host))));
         requireNeededGroups(fanOut);
+        for (GroupResult<AlterTopicResponse> host : previews) {
+            CommandFailure.rejectIfPresent(TopicChangePlanner.errorIfReservedSpaceIgnored(
+                            request.getReserveBytes(),
+                            host.group().name(),
+                            host.response().getTopic())
+                    .map(problem -> "nothing was changed: " + problem));
+        }
         return previews;
     }
 
@@ -173,9 +178,6 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 : requestsByGroup(
                         currentSettings(admin, fanOut, groups), request, addsQueues, System.currentTimeMillis());
         admin.requireSupported(FeatureLevelCheck.of(request), requests.keySet());
-        TopicChangePlanner.reservedSpaceCheckRequest(request)
-                .ifPresent(check ->
-                        requests.keySet().forEach(brokerGroup -> requireDryRunAccepted(admin, brokerGroup, check)));
         return requests;
     }
 
@@ -222,14 +224,6 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 request.getPin() && !after.isPinned(),
                 "topic " + request.getName() + " was not pinned, because the brokers run an older version");
         return ChangeResult.of(after, List.of());
-    }
-
-    private static void requireDryRunAccepted(AdminClient admin, Group brokerGroup, AlterTopicRequest check) {
-        TopicInfo result =
-                admin.request(brokerGroup, stub -> stub.alterTopic(check)).getTopic();
-        CommandFailure.rejectIfPresent(
-                TopicChangePlanner.errorIfReservedSpaceIgnored(check.getReserveBytes(), brokerGroup.name(), result)
-                        .map(problem -> "nothing was changed: " + problem));
     }
 
     private TopicSettingsByBrokerGroup currentSettings(

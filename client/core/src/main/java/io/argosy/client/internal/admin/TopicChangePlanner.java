@@ -48,18 +48,18 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
     }
 
     /**
-     * Returns the request that asks a broker group whether it would accept the reserve in the change; empty if the change
-     * sets none. Send it to every host before the change itself. Otherwise one broker group could accept a reserve that
-     * another rejects, and that other broker group would then copy it.
+     * Returns the request that asks a broker group whether it would accept the change. Send it to every host before the change
+     * itself. Otherwise one broker group could accept what another rejects, and that other broker group would then copy it.
+     * An older broker checks only the reserve, or nothing.
+     *
+     * @param audited whether the audit log records the request, as a repetition of one that was rejected
      */
-    public static Optional<AlterTopicRequest> reservedSpaceCheckRequest(AlterTopicRequest change) {
-        return change.getReserveBytes() == 0
-                ? Optional.empty()
-                : Optional.of(AlterTopicRequest.newBuilder()
-                        .setName(change.getName())
-                        .setReserveBytes(change.getReserveBytes())
-                        .setCheckReserveOnly(true)
-                        .build());
+    public static AlterTopicRequest previewRequest(AlterTopicRequest change, boolean audited) {
+        var check = AlterTopicRequest.newBuilder().setName(change.getName()).setCheckReserveOnly(true);
+        if (change.hasReserveBytes()) {
+            check.setReserveBytes(change.getReserveBytes());
+        }
+        return check.setPreview(change).setAudited(audited).build();
     }
 
     /**
