@@ -10,9 +10,9 @@ import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.admin.query.Partitions;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.PlanTruncationRequest;
 import io.argosy.proto.v1.PlanTruncationResponse;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.io.Console;
 import java.time.Instant;
 import java.util.Collection;
@@ -137,12 +137,8 @@ final class TruncateTopicCommand extends MultiBrokerGroupCommand {
     }
 
     private boolean isCompacted(AdminClient admin, Group host) {
-        CleanupPolicy policy = admin.forGroup(host)
-                .describeTopic(name, false)
-                .getTopic()
-                .getCompaction()
-                .getCleanupPolicy();
-        return policy == CleanupPolicy.CLEANUP_POLICY_COMPACT || policy == CleanupPolicy.CLEANUP_POLICY_COMPACT_DELETE;
+        return TopicPlacementPolicy.isCompacted(
+                admin.forGroup(host).describeTopic(name, false).getTopic().getCompaction());
     }
 
     private void confirm(PlanTruncationResponse plan) {
