@@ -8,9 +8,11 @@ import io.argosy.proto.v1.BackupGap;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.proto.v1.BlockingTransaction;
 import io.argosy.proto.v1.Catchup;
+import io.argosy.proto.v1.CleanupPolicy;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterGrpc;
+import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.DamageReport;
 import io.argosy.proto.v1.DeadLetter;
 import io.argosy.proto.v1.DeletedUnread;
@@ -237,12 +239,16 @@ public final class UnhealthyCluster implements AutoCloseable {
         }));
     }
 
-    /** The broker group {@code shop} hosts the first two topics, and lacks its parts of the others. */
+    /** The broker group {@code shop} hosts the first three topics, and lacks its parts of the others. */
     private static Optional<Message> responseWithImmovableTopics(Object request) {
         return request instanceof ListTopicsRequest
                 ? Optional.of(ListTopicsResponse.newBuilder()
                         .addTopics(TopicInfo.newBuilder().setName("steps").setType(TopicType.TOPIC_TYPE_FIFO))
                         .addTopics(TopicInfo.newBuilder().setName("orders").setPinned(true))
+                        .addTopics(TopicInfo.newBuilder()
+                                .setName("prices")
+                                .setCompaction(CompactionSettings.newBuilder()
+                                        .setCleanupPolicy(CleanupPolicy.CLEANUP_POLICY_COMPACT)))
                         .addTopics(part("clicks", "full", "shop"))
                         .addTopics(part("views", "shop", "full"))
                         .build())
@@ -391,7 +397,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         }
         if (request instanceof ListTopicsRequest) {
             ListTopicsResponse.Builder topics = ListTopicsResponse.newBuilder();
-            for (String name : List.of("%DLQ%again", "%DLQ%letters", "%DLQ%well", "orders")) {
+            for (String name : List.of("%DLQ%again", "%DLQ%letters", "%DLQ%well", "orders", "prices")) {
                 topics.addTopics(TopicInfo.newBuilder().setName(name))
                         .addFigures(TopicFigures.newBuilder().setName(name).setMessages(2));
             }

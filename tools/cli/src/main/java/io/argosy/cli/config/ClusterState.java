@@ -22,6 +22,7 @@ import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -60,6 +61,17 @@ final class ClusterState {
 
         boolean isPinned() {
             return byBrokerGroup.values().stream().anyMatch(TopicInfo::getPinned);
+        }
+
+        /** Returns empty if the copies differ in their type, which broker groups do not synchronize. */
+        Optional<TopicType> commonType() {
+            boolean differs = byBrokerGroup.values().stream()
+                            .map(TopicInfo::getType)
+                            .filter(type -> type != TopicType.TOPIC_TYPE_UNSPECIFIED)
+                            .distinct()
+                            .count()
+                    > 1;
+            return differs ? Optional.empty() : Optional.of(settings().getType());
         }
 
         /** Includes the broker groups that only added partitions will use. */

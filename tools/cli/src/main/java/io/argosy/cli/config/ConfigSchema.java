@@ -187,17 +187,14 @@ final class ConfigSchema {
                     TopicState::isPinned,
                     (request, pin) -> request.setPin(pin).setUnpin(!pin)));
 
-    static final Setting<TopicState, AlterTopicRequest.Builder, TopicType> TOPIC_TYPE_SETTING = Setting.of(
+    static final Setting<TopicState, AlterTopicRequest.Builder, TopicType> TOPIC_TYPE_SETTING = Setting.optional(
             "type",
             ValueType.oneOf(TopicType.class, "TOPIC_TYPE_"),
-            topic -> topic.settings().getType(),
+            TopicState::commonType,
             AlterTopicRequest.Builder::setType);
 
     static final Setting<TopicState, AlterTopicRequest.Builder, Long> RESERVED_SPACE =
             topicSetting(TopicSetting.RESERVE);
-
-    static final Setting<TopicState, AlterTopicRequest.Builder, Long> CLEANUP_POLICY_SETTING =
-            topicSetting(TopicSetting.CLEANUP_POLICY);
 
     static final Section<TopicState, AlterTopicRequest.Builder> TOPICS =
             new Section<>("topics", "topic", ResourceNames::topicNameError, topicSettings());

@@ -21,7 +21,6 @@ import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.client.internal.admin.TopicParts;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ClientInfo;
-import io.argosy.proto.v1.CompactionSettings;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.TopicInfo;
@@ -31,6 +30,7 @@ import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.PartitionMap;
 import io.argosy.wire.route.TopicPlacementPolicy;
+import io.argosy.wire.topic.TopicValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -179,17 +179,26 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                     Feature.PARTITION_MAPS.level());
             return brokerGroupsProblem(desired, current, hosts).or(() -> partitionMapProblem(type, queues, current));
         }
-        CompactionSettings cleanup = desired.get(ConfigSchema.CLEANUP_POLICY_SETTING)
-                .map(policy -> CompactionSettings.newBuilder()
-                        .setCleanupPolicyValue(policy.value().intValue())
-                        .build())
-                .orElse(current.settings().getCompaction());
-        if (hosts.size() > 1 && TopicPlacementPolicy.isCompacted(cleanup)) {
-            return TopicPlacementPolicy.singleHostReason(TopicInfo.newBuilder().setCompaction(cleanup));
-        }
-        return brokerGroupsProblem(desired, current, hosts)
+        return singleHostProblem(desired, current, hosts)
+                .or(() -> brokerGroupsProblem(desired, current, hosts))
                 .or(() -> expansionProblem(desired, type, current, hosts))
                 .or(() -> queues.flatMap(count -> queueCountError(count, type, current, hosts)));
+    }
+
+    /** Unless broker groups are added, only the changed values count, so that a topic that exists twice can get other settings. */
+    private static Optional<String> singleHostProblem(
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
+        if (hosts.size() <= 1) {
+            return Optional.empty();
+        }
+        var topic = TopicInfo.newBuilder();
+        if (!current.brokerGroupsWithoutTopic(hosts).isEmpty()) {
+            topic.setType(current.settings().getType())
+                    .setCompaction(current.settings().getCompaction());
+        }
+        var change = AlterTopicRequest.newBuilder();
+        desired.changedValues(current).forEach(value -> value.applyTo(change));
+        return TopicPlacementPolicy.singleHostReason(TopicValues.of(change).writeTo(topic));
     }
 
     private static Optional<String> partitionMapProblem(TopicType type, Optional<Integer> queues, TopicState current) {
@@ -237,10 +246,6 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             TopicState current,
             List<String> hosts) {
         List<String> added = current.brokerGroupsWithoutTopic(hosts);
-        boolean changesFifo = !added.isEmpty() || type != current.settings().getType();
-        if (type == TopicType.TOPIC_TYPE_FIFO && hosts.size() > 1 && changesFifo) {
-            return TopicPlacementPolicy.singleHostReason(TopicInfo.newBuilder().setType(type));
-        }
         boolean changesLevels = (type == TopicType.TOPIC_TYPE_PRIORITY)
                 != (current.settings().getType() == TopicType.TOPIC_TYPE_PRIORITY);
         if (current.exists() && !added.isEmpty() && changesLevels) {

@@ -157,7 +157,7 @@ final class StoredDataHealthCheck {
                         .put("seconds", seconds)));
     }
 
-    /** Checks for FIFO and pinned topics with independent copies, and for incomplete partition maps and queue lists. */
+    /** Checks for FIFO, compacted and pinned topics with independent copies, and for incomplete partition maps and queue lists. */
     private void checkImmovableTopics(List<Group> led, List<String> members, Set<String> registered) {
         Set<String> listed = ConcurrentHashMap.newKeySet();
         Map<String, Map<String, TopicInfo>> copies = new TreeMap<>();
@@ -169,10 +169,8 @@ final class StoredDataHealthCheck {
                 .forEach(found -> copies.computeIfAbsent(found.getValue().getName(), topic -> new TreeMap<>())
                         .put(found.getKey(), found.getValue()));
         copies.forEach((topic, byBrokerGroup) -> {
-            List<String> fifo = byBrokerGroup.entrySet().stream()
-                    .filter(copy -> copy.getValue().getType() == TopicType.TOPIC_TYPE_FIFO)
-                    .map(Map.Entry::getKey)
-                    .toList();
+            boolean fifo =
+                    byBrokerGroup.values().stream().anyMatch(copy -> copy.getType() == TopicType.TOPIC_TYPE_FIFO);
             var parts = TopicParts.of(
                     byBrokerGroup.entrySet(),
                     Map.Entry::getKey,
@@ -187,26 +185,39 @@ final class StoredDataHealthCheck {
                             : copy.getKey())
                     .distinct()
                     .count();
-            if (fifo.size() > 1) {
+            if (independentCopies == 1) {
+                return;
+            }
+            List<String> hosts = List.copyOf(byBrokerGroup.keySet());
+            String name = ShellQuoting.quoteLastArgument(topic);
+            if (fifo) {
                 addSplitTopic(
                         HealthIssueKind.FIFO_TOPIC_SPLIT,
                         "FIFO",
                         topic,
-                        fifo,
+                        hosts,
                         "its message groups can be delivered out of order",
                         "To restore the order, let its consumers finish, and move its clients to a new FIFO topic. To give up the"
-                                + " order instead: argosy topic alter --type normal "
-                                + ShellQuoting.quoteLastArgument(topic));
-            } else if (independentCopies > 1 && byBrokerGroup.values().stream().anyMatch(TopicInfo::getPinned)) {
+                                + " order instead: argosy topic alter --type normal " + name);
+            } else if (byBrokerGroup.values().stream().anyMatch(TopicInfo::getPinned)) {
                 addSplitTopic(
                         HealthIssueKind.PINNED_TOPIC_SPLIT,
                         "Pinned",
                         topic,
-                        List.copyOf(byBrokerGroup.keySet()),
+                        hosts,
                         "Kafka clients read only the pinned copy, or none if several are pinned",
                         beforeUnpin(topic, byBrokerGroup.values())
                                 + " the topic's Kafka clients, and unpin it. That keeps all messages, and the next Kafka client gets the"
                                 + " queues of all copies as partitions: " + unpinAdvice("", topic, compacted));
+            } else if (compacted) {
+                addSplitTopic(
+                        HealthIssueKind.COMPACTED_TOPIC_SPLIT,
+                        "Compacted",
+                        topic,
+                        hosts,
+                        "Kafka clients cannot use it, and a key can keep an outdated value",
+                        "Delete one copy with 'argosy topic delete --broker-group'. To keep all messages instead, which moves keys"
+                                + " and rejects RocketMQ producers: argosy topic alter --pin " + name);
             }
         });
     }

@@ -5,6 +5,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import io.argosy.wire.topic.TopicSetting;
 import io.argosy.wire.topic.TopicValues;
 import java.util.Collection;
@@ -43,8 +44,9 @@ public final class SettingsRequestBuilder {
         TopicInfo newest = newestSettingsOf(all);
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
         if (here.getChangedMillis() < newest.getChangedMillis()) {
-            if (change.getAtOnce() && hasGracePeriod(newest)) {
-                // The missed changes must still wait. An older timestamp makes the broker group copy them.
+            if ((change.getAtOnce() && hasGracePeriod(newest)) || wouldCompactSeparateCopy(here, newest)) {
+                // The missed changes must still wait, or would be rejected. An older timestamp leaves them to the
+                // synchronization.
                 return change.toBuilder().setChangedMillis(here.getChangedMillis() + 1);
             }
             // A higher reserve can need a permission, and wins the synchronization anyway.
@@ -69,6 +71,12 @@ public final class SettingsRequestBuilder {
             }
         }
         return request.mergeFrom(change).setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1));
+    }
+
+    private static boolean wouldCompactSeparateCopy(TopicInfo here, TopicInfo newest) {
+        return TopicPlacementPolicy.isCompacted(newest.getCompaction())
+                && !TopicPlacementPolicy.isCompacted(here.getCompaction())
+                && !here.hasPartitionMap();
     }
 
     private static boolean hasGracePeriod(TopicInfo topic) {
