@@ -258,6 +258,9 @@ final class ShareGroupsTest extends GrowingCluster {
                 send("open", "new", 0, 1);
                 assertThat(poll(latest, 1)).containsExactly("1 new");
                 assertThat(poll(reset, 1)).containsExactly("1 new");
+                await().untilAsserted(() -> assertThat(
+                                run("group explain open-reset --for 1s").out())
+                        .contains("Kafka transaction of open"));
 
                 transactional.commitTransaction();
 

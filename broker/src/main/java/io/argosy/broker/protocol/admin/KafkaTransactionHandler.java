@@ -132,7 +132,7 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
         for (QueueView queue : open().isEmpty() ? List.<QueueView>of() : withAssignedQueues(group, queues)) {
             ranges().oldestOpen(queue.topicId(), queue.queueId()).ifPresent(oldest -> {
                 long stable = dependencies.state().queues().stableOffset(queue.topicId(), queue.queueId());
-                if (waitsAt(queue, oldest.firstOffset(), stable)) {
+                if (waitsAt(group, queue, oldest.firstOffset(), stable)) {
                     byBeginIndex.putIfAbsent(oldest.beginIndex(), placeOf(queue, stable));
                 }
             });
@@ -176,13 +176,20 @@ record KafkaTransactionHandler(AdminDependencies dependencies, InstantSource clo
 
     /**
      * A Kafka consumer with {@code read_uncommitted} passes the stable offset. One that has received nothing may not commit.
+     * A share group can start after the stable offset, and waits there.
      *
      * @param firstOffset below the stable offset if the transaction's first records are deleted
      */
-    private static boolean waitsAt(QueueView queue, long firstOffset, long stableOffset) {
+    private boolean waitsAt(String group, QueueView queue, long firstOffset, long stableOffset) {
+        if (queue.lacksOffset()) {
+            return true;
+        }
+        if (queue.baseOffset() > stableOffset) {
+            return queue.pullOffset().isEmpty()
+                    || dependencies.leader().consumerGroups().isShareGroup(group);
+        }
         long delivered = queue.ackedCountAboveBaseOffset() + queue.inFlight();
-        return queue.lacksOffset()
-                || (queue.baseOffset() <= stableOffset && firstOffset <= queue.baseOffset() + delivered);
+        return firstOffset <= queue.baseOffset() + delivered;
     }
 
     /** Runs on the leader. */
