@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.ClientFamilies.Seen;
 import io.argosy.broker.leader.retention.LogSpaceGate;
 import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.log.HistoryFileName;
@@ -12,13 +13,10 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
-import io.argosy.client.PullConsumer;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.CreateTopicRequest;
-import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,20 +31,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.rocketmq.client.apis.ClientServiceProvider;
-import org.apache.rocketmq.client.apis.consumer.FilterExpression;
-import org.apache.rocketmq.client.java.message.MessageViewImpl;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,15 +48,6 @@ final class HistoryFilesClusterTest {
     private static final int BODY_BYTES = 32 << 10;
     private static final int MESSAGE_COUNT = (int) (LIMIT_BYTES * 100 / 256 / BODY_BYTES);
     private static final String TOPIC = "ledger";
-    private static final int PULL_MESSAGE = 11;
-
-    /** A message as a consumer sees it, with the checksum of its body, which is unique. */
-    private record Seen(long offset, int bodyChecksum) {
-
-        Seen(long offset, ByteBuffer body) {
-            this(offset, LogEntry.crcOf(body));
-        }
-    }
 
     @TempDir
     private Path directory;
@@ -114,7 +93,8 @@ final class HistoryFilesClusterTest {
             flood(cluster, producer, LIMIT_BYTES / 2);
             cluster.transferLeadership(wiped);
             corruptAFile(cluster, wiped);
-            assertThat(readWithKafka(cluster)).isEqualTo(sent);
+            assertThat(new ClientFamilies(cluster, TOPIC, QUEUES, MESSAGE_COUNT).readWithKafka())
+                    .isEqualTo(sent);
             await().atMost(TIMEOUT)
                     .until(() -> cluster.broker(wiped)
                                     .node()
@@ -216,108 +196,14 @@ final class HistoryFilesClusterTest {
 
     private static void assertAllClientsRead(LocalCluster cluster, ArgosyClient client, String group, Set<Seen> sent)
             throws Exception {
-        Map<String, Callable<Set<Seen>>> readers = Map.of(
-                "Argosy", () -> readWithArgosy(client),
-                "Kafka", () -> readWithKafka(cluster),
-                "RocketMQ remoting", () -> readWithRemoting(cluster),
-                "RocketMQ gRPC", () -> readWithGrpc(cluster, group));
-        for (var reader : new TreeMap<>(readers).entrySet()) {
+        for (var reader : new ClientFamilies(cluster, TOPIC, QUEUES, MESSAGE_COUNT)
+                .readers(client, group)
+                .entrySet()) {
             long readBefore = historyReadBytes(cluster);
             assertThat(reader.getValue().call()).as(reader.getKey()).isEqualTo(sent);
             assertThat(historyReadBytes(cluster) - readBefore)
                     .as("bytes read from files for %s", reader.getKey())
                     .isLessThan((long) (1.2 * MESSAGE_COUNT * BODY_BYTES));
-        }
-    }
-
-    private static Set<Seen> readAll(Callable<List<Seen>> poll) {
-        Set<Seen> seen = new HashSet<>();
-        await().atMost(TIMEOUT)
-                .pollInSameThread()
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> {
-                    seen.addAll(poll.call());
-                    return seen.size() >= MESSAGE_COUNT;
-                });
-        return seen;
-    }
-
-    private static Set<Seen> readWithArgosy(ArgosyClient client) {
-        try (PullConsumer consumer = client.pullConsumer("argosy").build()) {
-            client.queues(TOPIC).forEach(queue -> consumer.assign(queue, 0));
-            return readAll(() -> consumer.poll(Duration.ofSeconds(1)).stream()
-                    .map(message -> new Seen(message.queueOffset(), ByteBuffer.wrap(message.body())))
-                    .toList());
-        }
-    }
-
-    private static Set<Seen> readWithKafka(LocalCluster cluster) {
-        Map<String, Object> config = Map.of(
-                "bootstrap.servers",
-                cluster.broker(1).clientAddress().toString(),
-                "auto.offset.reset",
-                "earliest",
-                "fetch.max.wait.ms",
-                50,
-                "metric.reporters",
-                "",
-                "enable.metrics.push",
-                false);
-        try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            consumer.assign(IntStream.range(0, QUEUES)
-                    .mapToObj(queue -> new TopicPartition(TOPIC, queue))
-                    .toList());
-            return readAll(() -> StreamSupport.stream(
-                            consumer.poll(Duration.ofSeconds(1)).spliterator(), false)
-                    .map(record -> new Seen(record.offset(), ByteBuffer.wrap(record.value())))
-                    .toList());
-        }
-    }
-
-    private static Set<Seen> readWithRemoting(LocalCluster cluster) throws IOException {
-        Set<Seen> seen = new HashSet<>();
-        int port = cluster.broker(cluster.awaitLeader()).clientAddress().port();
-        try (RemotingSocket socket = new RemotingSocket(port, "app", "unchecked")) {
-            for (int queueId = 0; queueId < QUEUES; queueId++) {
-                for (long offset = 0; offset < MESSAGE_COUNT / QUEUES; ) {
-                    var fields = Map.of(
-                            "consumerGroup",
-                            "remoting",
-                            "topic",
-                            TOPIC,
-                            "queueId",
-                            "" + queueId,
-                            "queueOffset",
-                            "" + offset);
-                    var reply = socket.call(PULL_MESSAGE, fields, "");
-                    assertThat(reply.messages()).as(reply.remark()).isNotEmpty();
-                    for (RemotingSocket.Stored message : reply.messages()) {
-                        seen.add(new Seen(offset++, StandardCharsets.US_ASCII.encode(message.body())));
-                    }
-                }
-            }
-        }
-        return seen;
-    }
-
-    private static Set<Seen> readWithGrpc(LocalCluster cluster, String group) throws Exception {
-        try (var consumer = ClientServiceProvider.loadService()
-                .newSimpleConsumerBuilder()
-                .setClientConfiguration(
-                        RocketMqGrpcOrders.configuration(cluster.endpoints()).build())
-                .setConsumerGroup(group)
-                .setAwaitDuration(Duration.ofSeconds(1))
-                .setSubscriptionExpressions(Map.of(TOPIC, FilterExpression.SUB_ALL))
-                .build()) {
-            return readAll(() -> {
-                List<Seen> seen = new ArrayList<>();
-                for (var view : consumer.receive(32, Duration.ofMinutes(5))) {
-                    MessageViewImpl message = (MessageViewImpl) view;
-                    seen.add(new Seen(message.getOffset(), view.getBody()));
-                    var unused = consumer.ackAsync(view);
-                }
-                return seen;
-            });
         }
     }
 }

@@ -9,6 +9,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.history.OffloadStore;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
@@ -186,6 +187,7 @@ public final class LeaderFixture {
                 new OpenTransactionGuard(state, aborter, backlogs, time),
                 preTrimCopier(),
                 new CallingThread(),
+                OffloadStore.NONE,
                 RetentionConfig.of(capacity),
                 time);
         return new LogRetention(dependencies, gate -> new SavingRetention(dependencies, gate));

@@ -140,13 +140,22 @@ final class LocalCluster implements AutoCloseable {
         return new LocalCluster(directory, replicas, limits, storage).bootstrap(disk);
     }
 
+    static LocalCluster create(
+            Path directory,
+            int replicas,
+            RaftConfig.ReplicationLimits limits,
+            RaftConfig.StorageConfig storage,
+            UnaryOperator<BrokerConfig> change)
+            throws Exception {
+        LocalCluster cluster = new LocalCluster(directory, replicas, limits, storage);
+        cluster.configChange = change;
+        return cluster.bootstrap(new FileSystemDisk());
+    }
+
     /** As {@link #start(Path, int)}, with changed settings. */
     static LocalCluster startConfigured(Path directory, int replicas, UnaryOperator<BrokerConfig> change)
             throws Exception {
-        LocalCluster cluster =
-                new LocalCluster(directory, replicas, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
-        cluster.configChange = change;
-        return cluster.bootstrap(new FileSystemDisk());
+        return create(directory, replicas, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS, change);
     }
 
     private LocalCluster bootstrap(Disk disk) {

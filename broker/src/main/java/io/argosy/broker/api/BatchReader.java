@@ -4,6 +4,7 @@ import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
@@ -94,7 +95,18 @@ public interface BatchReader {
      *     log entry
      * @param nextOffset the offset at which the client continues
      */
-    record Result(Optional<BrokerError> error, long nextOffset, Bounds bounds, boolean fromDisk) {}
+    record Result(
+            Optional<BrokerError> error,
+            long nextOffset,
+            Bounds bounds,
+            boolean fromDisk,
+            Optional<CompletableFuture<Boolean>> download) {
+
+        /** Creates a result that waits for no download. With one, the read fails only for now, and may be repeated when it completes. */
+        public Result(Optional<BrokerError> error, long nextOffset, Bounds bounds, boolean fromDisk) {
+            this(error, nextOffset, bounds, fromDisk, Optional.empty());
+        }
+    }
 
     /** The first offset of a queue for readers by offset, and the offset that its next message will get. */
     record Bounds(long minOffset, long stableOffset, long maxOffset) {

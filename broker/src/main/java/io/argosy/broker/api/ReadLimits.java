@@ -14,4 +14,10 @@ public final class ReadLimits {
     public static final int ROCKETMQ_MESSAGES_MAX = 32;
 
     private ReadLimits() {}
+
+    /**
+     * How long a read by offset waits for an offloaded file, even if it would not wait for new messages. An empty response would look like
+     * the end of the queue. It is below the shortest timeout of RocketMQ's tools.
+     */
+    public static final Duration DOWNLOAD_WAIT_MIN = Duration.ofMillis(2500);
 }

@@ -38,6 +38,7 @@ import io.argosy.broker.leader.group.pull.QueueAssignmentCoordinator.ConsumerGro
 import io.argosy.broker.leader.group.remoting.QueueLockTable;
 import io.argosy.broker.leader.group.remoting.RemotingGroupCoordinator;
 import io.argosy.broker.leader.group.remoting.RemotingGroupRegistry;
+import io.argosy.broker.leader.history.HistoryCache;
 import io.argosy.broker.leader.history.HistoryFetcher;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.metadata.LocalMetadataLeader;
@@ -171,6 +172,7 @@ public final class LeaderWiring {
     private final MessageImporter importer;
     private final OrphanedMessageCanceler orphanedMessageCanceler;
     private final Archiver archiver;
+    private final HistoryCache historyCache;
     private final FeatureLevelComponents featureLevelComponents;
     private final TransactionResolver transactionResolver;
     private final PublishTopicResolver topicResolver;
@@ -288,6 +290,21 @@ public final class LeaderWiring {
                 dependencies.executors.workers(),
                 clock);
         spaceMonitor = new SpaceMonitor(node, state, backlogs, dependencies.retention, clock);
+        archiver = lifecycle.add(
+                "backup",
+                new Archiver(
+                        new Archiver.Dependencies(
+                                node,
+                                dependencies.log,
+                                state,
+                                proposer,
+                                leadership,
+                                fence,
+                                () -> retention().isWaitingForBackup(),
+                                dependencies.backup,
+                                clock,
+                                dependencies.nanoClock),
+                        dependencies.executors.newTimer("backup")));
         var retentionDependencies = new LogRetention.Dependencies(
                 node,
                 dependencies.log,
@@ -299,6 +316,7 @@ public final class LeaderWiring {
                 new PreTrimCopier(
                         proposer, state, pendingMessages, dependencies.executors.workers(), dependencies.timers, clock),
                 lifecycle.add("history jobs", dependencies.executors.newTimer("history-job")),
+                archiver.offloadStore(),
                 dependencies.retention,
                 clock);
         retention = new LogRetention(
@@ -311,21 +329,16 @@ public final class LeaderWiring {
                 retention.gate(),
                 dependencies.timers,
                 () -> leadership.view().isLeader());
-        archiver = lifecycle.add(
-                "backup",
-                new Archiver(
-                        new Archiver.Dependencies(
-                                node,
-                                dependencies.log,
-                                state,
-                                proposer,
-                                leadership,
-                                fence,
-                                retention::isWaitingForBackup,
-                                dependencies.backup,
-                                clock,
-                                dependencies.nanoClock),
-                        dependencies.executors.newTimer("backup")));
+        historyCache = lifecycle.add(
+                "history cache",
+                new HistoryCache(
+                        state,
+                        archiver.offloadStore(),
+                        dependencies.executors.newTimer("history-cache"),
+                        dependencies.nanoClock));
+        retention.setCacheLimitListener(historyCache::setLimitBytes);
+        archiver.setOffloadingStatus(
+                new OffloadingStatus(state, historyCache, archiver.offloadStore(), retention, spaceMonitor)::describe);
         var hasData = new PreUpgradeDataCheck(state.topics(), dependencies.log, clock.millis());
         featureLevelComponents = new FeatureLevelComponents(
                 state.features(),
@@ -713,6 +726,10 @@ public final class LeaderWiring {
 
     public SettingsCopyWait settingsWait() {
         return settingsWait;
+    }
+
+    public HistoryCache historyCache() {
+        return historyCache;
     }
 
     public Archiver archiver() {

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,9 @@ public final class HistoryDirectory {
 
     /** The name of the directory within the data directory. */
     public static final String NAME = "history";
+
+    /** The name of the directory with copies of offloaded files. */
+    public static final String CACHE_NAME = "history-cache";
 
     private static final Logger log = LoggerFactory.getLogger(HistoryDirectory.class);
     private static final String DRAFT_SUFFIX = ".tmp";
@@ -47,15 +51,23 @@ public final class HistoryDirectory {
     private final HistoryFileTransfers transfers;
     private volatile Runnable corruptionListener = () -> {};
 
-    private HistoryDirectory(Disk disk, Path path) {
+    /** Null in a cache. */
+    private final @Nullable HistoryDirectory cache;
+
+    private HistoryDirectory(Disk disk, Path path, @Nullable HistoryDirectory cache) {
+        this.cache = cache;
         this.disk = disk;
         this.path = path;
         this.transfers = new HistoryFileTransfers(disk, path, this::hasIntact);
     }
 
-    /** Lists the files in a data directory, and deletes the drafts of an earlier process. */
+    /** Lists the files in a data directory, and deletes the drafts and the cache of an earlier process. */
     public static HistoryDirectory open(Disk disk, Path dataDir) throws IOException {
-        HistoryDirectory directory = new HistoryDirectory(disk, dataDir.resolve(NAME));
+        HistoryDirectory cache = new HistoryDirectory(disk, dataDir.resolve(CACHE_NAME), null);
+        for (String name : disk.list(cache.path)) {
+            disk.delete(cache.path.resolve(name));
+        }
+        HistoryDirectory directory = new HistoryDirectory(disk, dataDir.resolve(NAME), cache);
         List<String> listed = disk.list(directory.path);
         for (String name : listed) {
             if (name.endsWith(DRAFT_SUFFIX)) {
@@ -71,7 +83,12 @@ public final class HistoryDirectory {
 
     /** Returns a directory without files, for a state whose messages are not read. It must not be written. */
     public static HistoryDirectory empty() {
-        return new HistoryDirectory(new FileSystemDisk(), Path.of("/dev/null"));
+        return new HistoryDirectory(new FileSystemDisk(), Path.of("/dev/null"), null);
+    }
+
+    /** Returns the directory for copies of offloaded files, which are never fsynced. */
+    public HistoryDirectory cache() {
+        return cache == null ? this : cache;
     }
 
     /** Sets the action that runs when a file is found corrupt. It must not block. */
@@ -278,6 +295,15 @@ public final class HistoryDirectory {
             if (checksum() != name.checksum() || sizeBytes() != name.sizeBytes()) {
                 throw new IOException("the copy of history file " + name + " has a wrong size or checksum");
             }
+            if (cache == null) {
+                disk.rename(draftPath, path.resolve(name.toString()));
+            } else {
+                renameDurably(name);
+            }
+            add(name);
+        }
+
+        private void renameDurably(HistoryFileName name) throws IOException {
             file.force();
             disk.rename(draftPath, path.resolve(name.toString()));
             try {
@@ -286,7 +312,6 @@ public final class HistoryDirectory {
                 delete(name); // Nothing would delete a file that is not listed.
                 throw e;
             }
-            add(name);
         }
 
         @Override

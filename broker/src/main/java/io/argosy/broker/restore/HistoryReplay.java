@@ -62,7 +62,9 @@ final class HistoryReplay {
 
     private List<HistoryFileName> pendingAmong(List<HistoryFile> files, ReplicatedState state) {
         return files.stream()
-                .filter(file -> !state.localHistory().directory().hasIntact(file.name()) && !isLost(file))
+                .filter(file -> !file.isOffloaded()
+                        && !state.localHistory().directory().hasIntact(file.name())
+                        && !isLost(file))
                 .map(HistoryFile::name)
                 .toList();
     }

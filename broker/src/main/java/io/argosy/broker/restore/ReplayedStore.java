@@ -123,7 +123,11 @@ final class ReplayedStore implements ReplayTarget {
         HistoryManifest manifest = state.history().manifest();
         state.localHistory()
                 .deleteDroppedFiles(new HistoryManifest(
-                        manifest.movedIndex(), Long.MAX_VALUE, manifest.files(), manifest.compactions()));
+                        manifest.movedIndex(),
+                        Long.MAX_VALUE,
+                        manifest.fileSet(),
+                        manifest.compactions(),
+                        manifest.offloading()));
     }
 
     private static ReplayedStore open(Location location, DiskReplicaStore store) throws IOException {

@@ -347,7 +347,12 @@ public final class Archive {
      * @return the number of deleted objects
      */
     public int deleteExpiredHistory() throws IOException {
-        return history().deleteGarbage(timelines().stream().map(Timeline::head).toList());
+        return deleteExpiredHistory(name -> false);
+    }
+
+    /** Like {@link #deleteExpiredHistory()}, but also keeps the files that the caller's state lists. */
+    public int deleteExpiredHistory(Predicate<String> isInUse) throws IOException {
+        return history().deleteGarbage(timelines().stream().map(Timeline::head).toList(), isInUse);
     }
 
     /**

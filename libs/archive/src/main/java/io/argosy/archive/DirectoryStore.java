@@ -1,6 +1,7 @@
 package io.argosy.archive;
 
 import java.io.IOException;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -94,6 +95,22 @@ public final class DirectoryStore implements ObjectStore {
         } catch (AccessDeniedException e) {
             throw permissionDenied(e);
         }
+    }
+
+    @Override
+    public boolean read(String key, ContentReader reader) throws IOException {
+        FileChannel channel;
+        try {
+            channel = open(pathOf(key));
+        } catch (NoSuchFileException e) {
+            return false;
+        } catch (AccessDeniedException e) {
+            throw permissionDenied(e);
+        }
+        try (channel) {
+            reader.read(Channels.newInputStream(channel), channel.size());
+        }
+        return true;
     }
 
     @Override

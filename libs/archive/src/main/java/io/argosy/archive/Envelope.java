@@ -1,5 +1,7 @@
 package io.argosy.archive;
 
+import java.io.EOFException;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +50,13 @@ final class Envelope {
      * share an AES key. The content is encrypted lazily, so it must not change until the object is stored.
      */
     static ObjectContent wrap(String key, List<ByteBuffer> content, Sha256 hash, ArchiveKeys.Key master) {
-        long contentBytes = content.stream().mapToLong(ByteBuffer::remaining).sum();
+        return wrap(
+                key, content, content.stream().mapToLong(ByteBuffer::remaining).sum(), hash, master);
+    }
+
+    /** Like the other method, but reads the content only while the object is stored. */
+    static ObjectContent wrap(
+            String key, List<ByteBuffer> content, long contentBytes, Sha256 hash, ArchiveKeys.Key master) {
         if (storedBytes(contentBytes) > ObjectStore.OBJECT_BYTES_MAX) {
             throw new IllegalArgumentException("the object " + key + " would have " + contentBytes + " bytes");
         }
@@ -70,12 +78,39 @@ final class Envelope {
     static ByteBuffer verifyAndDecrypt(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         Blocks blocks = unwrapBlocks(key, stored, keys);
         if (!blocks.corruptBlocks.isEmpty()) {
-            throw new DamagedObjectException(
-                    key,
-                    "fails its integrity check in block " + blocks.corruptBlocks.nextSetBit(0)
-                            + ": it was altered, or copied from another name");
+            throw corruptBlock(key, blocks.corruptBlocks.nextSetBit(0));
         }
         return blocks.content;
+    }
+
+    private static DamagedObjectException corruptBlock(String key, int number) {
+        return new DamagedObjectException(
+                key, "fails its integrity check in block " + number + ": it was altered, or copied from another name");
+    }
+
+    /** Like {@link #verifyAndDecrypt}, with one block in memory. The sink gets only verified blocks, in order. */
+    static void unwrap(String key, InputStream stored, long storedBytes, ArchiveKeys keys, ContentSink sink)
+            throws IOException {
+        byte[] headerBytes = new byte[HEADER_BYTES];
+        readFully(key, stored, headerBytes, (int) Math.min(HEADER_BYTES, storedBytes));
+        Header header = Header.verify(key, headerBytes, storedBytes, keys);
+        byte[] block = new byte[blockLengthOf(0, header.contentBytes)];
+        byte[] ciphertext = new byte[block.length + INTEGRITY_TAG_BYTES];
+        for (int number = 0; number < blockCount(header.contentBytes); number++) {
+            int length = blockLengthOf(number, header.contentBytes);
+            readFully(key, stored, ciphertext, length + INTEGRITY_TAG_BYTES);
+            if (!header.cipher.decrypt(number, ciphertext, 0, length, block)) {
+                throw corruptBlock(key, number);
+            }
+            sink.accept(ByteBuffer.wrap(block, 0, length));
+        }
+    }
+
+    /** The store has announced the size, so an early end is a failed transfer and no damage. */
+    private static void readFully(String key, InputStream in, byte[] target, int length) throws IOException {
+        if (in.readNBytes(target, 0, length) < length) {
+            throw new EOFException("the download of " + key + " ended early");
+        }
     }
 
     /** The content of an object, whose bytes are undefined in the damaged blocks. */
@@ -89,35 +124,44 @@ final class Envelope {
 
     /** Like {@link #verifyAndDecrypt}, but continues after a damaged block. */
     static Blocks unwrapBlocks(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
-        ByteBuffer header = ByteBuffer.wrap(stored);
-        if (stored.length < HEADER_BYTES) {
-            throw new DamagedObjectException(key, "is truncated to " + stored.length + " bytes");
-        }
-        if (header.getInt() != MAGIC) {
-            throw new DamagedObjectException(key, "does not start like an Argosy backup object");
-        }
-        if (header.getInt(CRC_POSITION) != crcOf(stored, CRC_POSITION)) {
-            throw new DamagedObjectException(key, "has a corrupt header");
-        }
-        int version = header.getInt();
-        if (version != VERSION) {
-            throw new ArchiveException("The backup object " + key + " has the format version " + version
-                    + ", but this version of Argosy reads only version " + VERSION + ". Upgrade Argosy.");
-        }
-        int contentBytes = header.getInt();
-        if (contentBytes < 0 || storedBytes(contentBytes) != stored.length) {
-            throw sizeMismatch(key, stored.length, storedBytes(contentBytes));
-        }
-
-        BlockCipher cipher = new BlockCipher(key, stored, contentBytes, keys.find(header.getLong(), key));
+        Header header = Header.verify(key, stored, stored.length, keys);
+        int contentBytes = header.contentBytes;
         byte[] block = new byte[Math.min(BLOCK_BYTES, contentBytes)];
         BitSet damaged = new BitSet();
         for (int number = 0; number < blockCount(contentBytes); number++) {
             int length = blockLengthOf(number, contentBytes);
-            damaged.set(number, !cipher.decrypt(number, stored, length, block));
+            damaged.set(number, !header.cipher.decrypt(number, stored, blockPositionOf(number), length, block));
             System.arraycopy(block, 0, stored, number * BLOCK_BYTES, length);
         }
         return new Blocks(ByteBuffer.wrap(stored).slice(0, contentBytes), damaged);
+    }
+
+    private record Header(int contentBytes, BlockCipher cipher) {
+
+        /** @param stored begins with the header */
+        static Header verify(String key, byte[] stored, long storedBytes, ArchiveKeys keys) throws ArchiveException {
+            ByteBuffer header = ByteBuffer.wrap(stored);
+            if (storedBytes < HEADER_BYTES) {
+                throw new DamagedObjectException(key, "is truncated to " + storedBytes + " bytes");
+            }
+            if (header.getInt() != MAGIC) {
+                throw new DamagedObjectException(key, "does not start like an Argosy backup object");
+            }
+            if (header.getInt(CRC_POSITION) != crcOf(stored, CRC_POSITION)) {
+                throw new DamagedObjectException(key, "has a corrupt header");
+            }
+            int version = header.getInt();
+            if (version != VERSION) {
+                throw new ArchiveException("The backup object " + key + " has the format version " + version
+                        + ", but this version of Argosy reads only version " + VERSION + ". Upgrade Argosy.");
+            }
+            int contentBytes = header.getInt();
+            if (contentBytes < 0 || storedBytes(contentBytes) != storedBytes) {
+                throw sizeMismatch(key, storedBytes, storedBytes(contentBytes));
+            }
+            return new Header(
+                    contentBytes, new BlockCipher(key, stored, contentBytes, keys.find(header.getLong(), key)));
+        }
     }
 
     static DamagedObjectException sizeMismatch(String key, long actualBytes, long expectedBytes) {
@@ -241,8 +285,7 @@ final class Envelope {
         }
 
         /** Returns false if the tag does not match. */
-        boolean decrypt(int number, byte[] stored, int length, byte[] block) {
-            int position = blockPositionOf(number);
+        boolean decrypt(int number, byte[] stored, int position, int length, byte[] block) {
             if (aes == null) {
                 System.arraycopy(stored, position, block, 0, length);
                 int tag = position + length;

@@ -7,14 +7,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 
 /**
  * The history files of a broker group, which all of its timelines share. A file's name is {@code <ID>-<size>-<checksum>}, where
@@ -26,6 +29,9 @@ public final class HistoryObjects {
     static final String LIST_FILE = "history-files";
 
     private static final Pattern OBJECT_NAME = Pattern.compile("([0-8]\\d{18}-\\d{1,9}-[0-9a-f]{8})-[0-9a-f-]+");
+
+    /** One for each key that a rotation has not deleted yet. */
+    private static final int COPIES_MAX = 64;
 
     private final VerifiedStore store;
     private final String groupDirectory;
@@ -83,20 +89,52 @@ public final class HistoryObjects {
     }
 
     /**
-     * Downloads a file.
+     * Stores a file under the newest key, and reads it back.
+     *
+     * @param content is iterated several times, and may load each part on demand
+     */
+    public void uploadAndVerify(String name, List<ByteBuffer> content) throws IOException {
+        upload(name, content);
+        var checksum = new CRC32C();
+        store.read(keyOf(name), checksum::update);
+        if (!name.endsWith("-" + HexFormat.of().toHexDigits((int) checksum.getValue()))) {
+            throw new IOException("the store returns other bytes for history file " + name + " than its name states");
+        }
+    }
+
+    /**
+     * Downloads a file into memory.
      *
      * @throws DamagedObjectException if the store has no intact copy
      */
     public ByteBuffer read(String name) throws IOException {
+        ByteBuffer content = ByteBuffer.allocate(sizeOf(name));
+        read(name, content::put);
+        return content.flip();
+    }
+
+    /**
+     * Downloads a file, and passes each byte to the sink once.
+     *
+     * @throws DamagedObjectException if the store has no intact copy
+     */
+    public void read(String name, ContentSink sink) throws IOException {
+        var download = new FileDownload(name, sink);
         try {
-            return store.read(keyOf(name));
+            download.continueFrom(keyOf(name));
         } catch (DamagedObjectException damage) {
             DamagedObjectException reported = damage;
             // List twice, because the copy under an old key is deleted when the one under the newest key exists.
             for (int attempt = 0; attempt < 2; attempt++) {
-                for (ObjectStore.ListedObject copy : copiesByName().getOrDefault(name, List.of())) {
+                for (ObjectStore.ListedObject copy :
+                        store.listWithPrefix(directory, directory + name + "-", COPIES_MAX)) {
                     try {
-                        return store.read(copy.key());
+                        if (OBJECT_NAME
+                                .matcher(copy.key().substring(directory.length()))
+                                .matches()) {
+                            download.continueFrom(copy.key());
+                            return;
+                        }
                     } catch (DamagedObjectException e) {
                         reported = e;
                     }
@@ -104,6 +142,50 @@ public final class HistoryObjects {
             }
             throw reported;
         }
+    }
+
+    /** All copies have the same content, so the next one supplies the rest of a damaged one. */
+    private final class FileDownload {
+        private final int sizeBytes;
+        private final ContentSink sink;
+        private int deliveredBytes;
+        private int position;
+
+        FileDownload(String name, ContentSink sink) {
+            this.sizeBytes = sizeOf(name);
+            this.sink = sink;
+        }
+
+        void continueFrom(String key) throws IOException {
+            position = 0;
+            store.read(key, block -> {
+                position += block.remaining();
+                if (position > deliveredBytes && position <= sizeBytes) {
+                    deliveredBytes = position;
+                    sink.accept(block);
+                }
+            });
+            if (position != sizeBytes) {
+                throw Envelope.sizeMismatch(key, position, sizeBytes);
+            }
+        }
+    }
+
+    /** Returns whether the store has any timeline of the broker group. If not, it may be the wrong store, or not mounted. */
+    public boolean hasTimelines() throws IOException {
+        return store.directories(groupDirectory).stream()
+                .anyMatch(name -> !directory.equals(groupDirectory + name + "/"));
+    }
+
+    /** Returns the files that have an object of the right size under any key. */
+    public Set<String> namesUnderAnyKey() throws IOException {
+        Set<String> names = new HashSet<>();
+        copiesByName().forEach((name, copies) -> {
+            if (checkSize(name, copies).isEmpty()) {
+                names.add(name);
+            }
+        });
+        return names;
     }
 
     /** Returns the damage that a listing of the file's copies reveals. */
@@ -123,8 +205,9 @@ public final class HistoryObjects {
      * their timeline has no checkpoint yet.
      *
      * @param heads all timelines that have not expired
+     * @param isInUse tests whether the writer's own state lists a file, which then stays whatever the checkpoints say
      */
-    int deleteGarbage(List<JournalHead> heads) throws IOException {
+    int deleteGarbage(List<JournalHead> heads, Predicate<String> isInUse) throws IOException {
         List<JournalHead> open =
                 heads.stream().filter(head -> head.seal().isEmpty()).toList();
         if (open.isEmpty() || open.stream().anyMatch(head -> head.checkpoints().isEmpty())) {
@@ -150,7 +233,7 @@ public final class HistoryObjects {
         int deleted = 0;
         for (Map.Entry<String, List<ObjectStore.ListedObject>> file : stored.entrySet()) {
             String name = file.getKey();
-            boolean needed = idOf(name) >= firstRequiredId || listed.contains(name);
+            boolean needed = idOf(name) >= firstRequiredId || listed.contains(name) || isInUse.test(name);
             if (!needed || (file.getValue().size() > 1 && isIntactUnderNewestKey(name))) {
                 for (ObjectStore.ListedObject copy : file.getValue()) {
                     if (!needed || !copy.key().equals(keyOf(name))) {

@@ -1,7 +1,9 @@
 package io.argosy.archive;
 
+import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,6 +36,24 @@ public interface ObjectStore extends Closeable {
      * @return empty if the key does not exist
      */
     Optional<byte[]> get(String key, long position, int length) throws IOException;
+
+    /** Consumes the bytes of an object. The stream needs no closing. */
+    interface ContentReader {
+        void read(InputStream content, long sizeBytes) throws IOException;
+    }
+
+    /**
+     * Passes a whole object to the reader. Unlike {@link #get}, a store can do that without holding the object in memory.
+     *
+     * @return false if the key does not exist
+     */
+    default boolean read(String key, ContentReader reader) throws IOException {
+        Optional<byte[]> bytes = get(key, 0, OBJECT_BYTES_MAX + 1);
+        if (bytes.isPresent()) {
+            reader.read(new ByteArrayInputStream(bytes.get()), bytes.get().length);
+        }
+        return bytes.isPresent();
+    }
 
     /**
      * Lists the objects that are directly in a directory, in ascending order of their keys.

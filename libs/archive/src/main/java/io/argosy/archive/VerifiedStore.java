@@ -33,7 +33,8 @@ final class VerifiedStore {
 
     /** Creates an object, or returns false if its key exists. */
     boolean create(ObjectRef ref, List<ByteBuffer> content) throws IOException {
-        return store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newestKey()));
+        return store.create(
+                ref.key(), Envelope.wrap(ref.key(), content, ref.contentBytes(), ref.hash(), keys.newestKey()));
     }
 
     /**
@@ -81,6 +82,13 @@ final class VerifiedStore {
 
     ByteBuffer read(String key) throws IOException {
         return find(key).orElseThrow(() -> DamagedObjectException.missing(key));
+    }
+
+    /** Streams the content of an object. */
+    void read(String key, ContentSink sink) throws IOException {
+        if (!store.read(key, (stored, sizeBytes) -> Envelope.unwrap(key, stored, sizeBytes, keys, sink))) {
+            throw DamagedObjectException.missing(key);
+        }
     }
 
     ByteBuffer read(ObjectRef ref) throws IOException {
@@ -138,6 +146,13 @@ final class VerifiedStore {
 
     Listing list(String directory) {
         return new Listing(directory);
+    }
+
+    /** Lists the objects of a directory whose keys begin with the prefix, if there are only a few. */
+    List<ObjectStore.ListedObject> listWithPrefix(String directory, String keyPrefix, int limit) throws IOException {
+        return store.list(directory, keyPrefix, limit).stream()
+                .filter(object -> object.key().startsWith(keyPrefix))
+                .toList();
     }
 
     /** Iterates over the objects of a directory in key order, with one page in memory. */

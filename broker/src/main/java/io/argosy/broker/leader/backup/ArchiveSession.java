@@ -13,6 +13,7 @@ import io.argosy.archive.LogPosition;
 import io.argosy.archive.LostJournalException;
 import io.argosy.archive.Seal;
 import io.argosy.archive.TimelineOwner;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +68,7 @@ final class ArchiveSession {
 
     private final TaskSlot leaderCheckTask;
     private final OverwriteCheck overwrites;
+    private final OffloadUploader offloads;
 
     private Phase phase;
     private Optional<OpenJournal> openJournal = Optional.empty();
@@ -86,6 +89,7 @@ final class ArchiveSession {
     private OptionalLong handOverIndex = OptionalLong.empty();
 
     private volatile BackupStatus status;
+    private volatile boolean isArchiving;
 
     ArchiveSession(SessionContext context, BackupState initialState) {
         this.context = context;
@@ -96,6 +100,7 @@ final class ArchiveSession {
         this.journalTask = new TaskSlot(context);
         this.leaderCheckTask = new TaskSlot(context);
         this.overwrites = new OverwriteCheck(context);
+        this.offloads = new OffloadUploader(context);
         Phase first =
                 initialState.timeline().filter(starter::isOwnTimeline).isPresent() ? Phase.OPENING : Phase.CHOOSING;
         this.phase = initialState.mode().isArchiving() ? first : Phase.DISABLED;
@@ -122,11 +127,26 @@ final class ArchiveSession {
                 openJournal.ifPresentOrElse(parts -> pollForStandbyTakeOver(parts.writer), this::pollForJournal);
             case LOST -> {}
         }
+        isArchiving = phase == Phase.ARCHIVING;
+        if (!isArchiving) {
+            offloads.cancelWaiting();
+        }
         status = currentStatus();
+    }
+
+    /** Returns whether the session owns an open timeline. Callable from any thread. */
+    boolean isArchiving() {
+        return isArchiving;
+    }
+
+    /** Uploads an offloaded file. The result is canceled unless the session is archiving. */
+    void offload(HistoryFileName name, CompletableFuture<Void> result) {
+        offloads.add(name, result);
     }
 
     void close() {
         context.close();
+        offloads.cancelWaiting();
         openJournal.ifPresent(parts -> parts.checkpoints.abandon());
     }
 
@@ -315,7 +335,14 @@ final class ArchiveSession {
                         .findFirst()
                         .map(period -> period.from().timeMillis())
                         .orElse(0L),
-                head.sizeBytes() + context.dependencies.state().localHistory().sizeBytes(),
+                head.sizeBytes()
+                        + context.dependencies.state().localHistory().sizeBytes()
+                        + context.dependencies
+                                .state()
+                                .history()
+                                .manifest()
+                                .fileSet()
+                                .offloadedBytes(),
                 progress.verifiedMillis(),
                 progress.detectedCorruption());
     }
@@ -342,6 +369,7 @@ final class ArchiveSession {
     private void advanceArchiving(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initialState.mode() == BackupState.Mode.HANDING_OVER;
         boolean urgent = handingOver || context.dependencies.blocksRetention().getAsBoolean();
+        offloads.startDueTasks(parts.writer);
         pipeline.startDueTasks(urgent);
         overwrites.runIfDue(parts.writer.head().timeline());
         // Never upload a checkpoint (a state snapshot) while expired backup objects are being deleted. The new

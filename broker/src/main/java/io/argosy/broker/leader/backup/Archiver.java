@@ -12,6 +12,7 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.OffloadingInfo;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,6 +88,8 @@ public final class Archiver implements AutoCloseable {
     private final Dependencies dependencies;
     private final ScheduledTaskThread loop;
     private final BackupControl control;
+    private final BackupOffloadStore offloadStore;
+    private volatile Supplier<Optional<OffloadingInfo>> offloadingStatus = Optional::empty;
     private final AtomicLong errorCount = new AtomicLong();
 
     /** Keeps a session from starting with settings that are about to be replaced. */
@@ -105,6 +109,7 @@ public final class Archiver implements AutoCloseable {
         this.dependencies = dependencies;
         this.loop = loop;
         this.control = new BackupControl(this, dependencies, loop);
+        this.offloadStore = new BackupOffloadStore(this, dependencies);
         this.observed = new ObservedState(dependencies.state.backup().current(), 0);
         dependencies.state.machine().onApplied(this::onEntriesApplied);
         dependencies.state.backup().onChange(this::onStateChanged);
@@ -248,13 +253,38 @@ public final class Archiver implements AutoCloseable {
     public BackupInfo status() {
         ObservedState now = observed;
         Optional<SessionKey> wanted = desiredSession(now);
-        return BackupStatus.describe(
+        BackupInfo backup = BackupStatus.describe(
                 now.state,
                 runningSession
                         .filter(current -> now.state.mode().isArchiving() && wanted.equals(Optional.of(current.key)))
                         .map(current -> current.session.status()),
                 dependencies.environment.config(),
                 dependencies.clock.millis());
+        return offloadingStatus
+                .get()
+                .map(offloading -> backup.toBuilder().setOffloading(offloading).build())
+                .orElse(backup);
+    }
+
+    /** Sets the source of the status of offloading. */
+    public void setOffloadingStatus(Supplier<Optional<OffloadingInfo>> source) {
+        offloadingStatus = source;
+    }
+
+    public BackupOffloadStore offloadStore() {
+        return offloadStore;
+    }
+
+    boolean isArchiving() {
+        return runningSession.filter(current -> current.session.isArchiving()).isPresent();
+    }
+
+    /** Uploads an offloaded file. The future is canceled if no session is archiving. */
+    CompletableFuture<Void> offload(HistoryFileName name) {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        post(() -> runningSession.ifPresentOrElse(
+                current -> current.session.offload(name, result), () -> result.cancel(false)));
+        return result;
     }
 
     /**

@@ -8,12 +8,17 @@ import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.backup.BackupState.Mode;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.history.Offloading;
+import io.argosy.broker.state.history.SetOffloading;
 import io.argosy.proto.v1.BackupInfo;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,10 +62,26 @@ public final class BackupControl {
      */
     public synchronized CompletableFuture<Outcome<Optional<String>>> applyChangeRequest(
             Request request, Function<UUID, CompletableFuture<Optional<String>>> others) {
-        Change change = new Change(request, others);
+        Change change = new Change(others);
+        return enqueue(change, () -> change.checkPreconditions(request));
+    }
+
+    /**
+     * Changes the settings of offloading, like {@link #applyChangeRequest}. The caller must check that the messages fit the new limits.
+     *
+     * @param dryRun whether to stop after the checks
+     */
+    public synchronized CompletableFuture<Outcome<Optional<String>>> changeOffloading(
+            Offloading wanted, boolean dryRun, Function<UUID, CompletableFuture<Optional<String>>> others) {
+        Change change = new Change(others);
+        return enqueue(change, () -> change.checkOffloading(wanted, dryRun));
+    }
+
+    private CompletableFuture<Outcome<Optional<String>>> enqueue(
+            Change change, Supplier<CompletableFuture<Outcome<Optional<String>>>> steps) {
         var outcome = lastChange
                 .handle((result, failure) -> change)
-                .thenComposeAsync(Change::confirmLeadership, loop::execute)
+                .thenComposeAsync(next -> next.confirmLeadership(steps), loop::execute)
                 .whenCompleteAsync((result, failure) -> change.cancelTimeoutAndResumeArchiver(), loop::execute);
         lastChange = outcome;
         return outcome;
@@ -68,14 +89,13 @@ public final class BackupControl {
 
     /** The steps of one change, in order. */
     private final class Change {
-        private final Request request;
+
         private final Function<UUID, CompletableFuture<Optional<String>>> followerProbe;
         private final long term = dependencies.leadership().view().term();
         private final CompletableFuture<Optional<String>> timeout = new CompletableFuture<>();
         private final Runnable cancelTimeout;
 
-        Change(Request request, Function<UUID, CompletableFuture<Optional<String>>> followerProbe) {
-            this.request = request;
+        Change(Function<UUID, CompletableFuture<Optional<String>>> followerProbe) {
             this.followerProbe = followerProbe;
             this.cancelTimeout = loop.scheduleAfter(
                     STORE_TIMEOUT.toMillis(),
@@ -84,35 +104,78 @@ public final class BackupControl {
         }
 
         /** A new leader may not have applied a hand-over yet. */
-        CompletableFuture<Outcome<Optional<String>>> confirmLeadership() {
+        CompletableFuture<Outcome<Optional<String>>> confirmLeadership(
+                Supplier<CompletableFuture<Outcome<Optional<String>>>> steps) {
             return dependencies
                     .proposer()
                     .confirmLeadership()
                     .handle((index, failure) -> failure == null)
-                    .thenComposeAsync(leading -> leading ? checkPreconditions() : notLeader(), loop::execute);
+                    .thenComposeAsync(leading -> leading ? steps.get() : notLeader(), loop::execute);
         }
 
-        private CompletableFuture<Outcome<Optional<String>>> checkPreconditions() {
+        CompletableFuture<Outcome<Optional<String>>> checkOffloading(Offloading wanted, boolean dryRun) {
+            boolean switchesOn = wanted.enabled()
+                    && !dependencies.state().history().manifest().offloading().enabled();
+            Optional<String> obstacle = offloadingRejectionReason(switchesOn);
+            if (obstacle.isPresent()) {
+                return rejected(obstacle.get());
+            }
+            if (!switchesOn) {
+                return proposeOffloading(wanted, dryRun);
+            }
+            // Every replica will read from the store.
+            return withTimeout(probeStore())
+                    .thenCompose(problem ->
+                            problem.isPresent() ? rejectedByStore(problem.get()) : proposeOffloading(wanted, dryRun));
+        }
+
+        private CompletableFuture<Outcome<Optional<String>>> proposeOffloading(Offloading wanted, boolean dryRun) {
+            if (dependencies.leadership().view().term() != term) {
+                return notLeader();
+            }
+            if (dryRun
+                    || wanted.equals(dependencies.state().history().manifest().offloading())) {
+                return completedFuture(new Outcome.Done<>(Optional.empty()));
+            }
+            CompletableFuture<Outcome<Object>> proposed = new CompletableFuture<>();
+            dependencies
+                    .proposer()
+                    .propose(
+                            new SetOffloading(dependencies.clock().millis(), wanted), Object.class, proposed::complete);
+            return proposed.thenApply(outcome -> outcome.then(done -> new Outcome.Done<>(Optional.empty())));
+        }
+
+        private CompletableFuture<Optional<String>> probeStore() {
+            return archiver.storeProbe()
+                    .probeAsLeader(dependencies.raft().status().groupUuid().orElseThrow(), followerProbe);
+        }
+
+        CompletableFuture<Outcome<Optional<String>>> checkPreconditions(Request request) {
             Optional<String> obstacle = rejectionReason(
                             request.action, dependencies.fence().mode())
-                    .or(() -> request.action == Action.HAND_OVER ? handOverRejectionReason() : Optional.empty());
+                    .or(() -> request.action == Action.HAND_OVER ? notRestorableReason() : Optional.empty())
+                    .or(() -> request.action == Action.DISABLE ? disableRejectionReason() : Optional.empty());
             if (obstacle.isPresent()) {
                 return rejected(obstacle.get());
             }
             if (request.action != Action.ENABLE && request.action != Action.RESET) {
-                return cancelHandOver();
+                return cancelHandOver(request);
             }
-            UUID groupUuid = dependencies.raft().status().groupUuid().orElseThrow();
-            return withTimeout(archiver.storeProbe().probeAsLeader(groupUuid, followerProbe))
-                    .thenCompose(problem -> problem.isPresent()
-                            ? rejected("the backup store cannot be used: " + problem.get())
-                            : cancelHandOver());
+            CompletableFuture<Optional<String>> checked = probeStore();
+            if (request.action == Action.RESET) {
+                checked = checked.thenCompose(problem -> problem.isPresent()
+                        ? completedFuture(problem)
+                        : archiver.storeProbe().checkOffloadedFiles());
+            }
+            return withTimeout(checked)
+                    .thenCompose(
+                            problem -> problem.isPresent() ? rejectedByStore(problem.get()) : cancelHandOver(request));
         }
 
-        private CompletableFuture<Outcome<Optional<String>>> cancelHandOver() {
+        private CompletableFuture<Outcome<Optional<String>>> cancelHandOver(Request request) {
             Mode mode = dependencies.fence().mode();
             if (!mode.isFenced() || (request.action != Action.RESET && request.action != Action.CANCEL_HAND_OVER)) {
-                return propose();
+                return propose(request);
             }
             // A session would write the mark again between the withdrawal and the command.
             archiver.setSuspended(true);
@@ -130,11 +193,11 @@ public final class BackupControl {
                             + " clients or will be promoted, add --accept-two-primaries");
                 }
                 problem.ifPresent(reason -> log.warn("lifting the fence without a write to the backup: {}", reason));
-                return propose();
+                return propose(request);
             });
         }
 
-        private CompletableFuture<Outcome<Optional<String>>> propose() {
+        private CompletableFuture<Outcome<Optional<String>>> propose(Request request) {
             // The leader of a term in between may have written a mark.
             if (dependencies.leadership().view().term() != term) {
                 return notLeader();
@@ -161,6 +224,10 @@ public final class BackupControl {
         return completedFuture(new Outcome.Done<>(Optional.of(reason)));
     }
 
+    private static CompletableFuture<Outcome<Optional<String>>> rejectedByStore(String problem) {
+        return rejected("the backup store cannot be used: " + problem);
+    }
+
     private static CompletableFuture<Outcome<Optional<String>>> notLeader() {
         return completedFuture(new Outcome.NotLeader<>(Optional.empty()));
     }
@@ -181,14 +248,40 @@ public final class BackupControl {
         };
     }
 
+    private Optional<String> offloadingRejectionReason(boolean switchesOn) {
+        Mode mode = dependencies.fence().mode();
+        if (mode.isFenced()) {
+            return rejectionReason(Action.ENABLE, mode);
+        }
+        if (!switchesOn) {
+            return Optional.empty();
+        }
+        return dependencies
+                .state()
+                .features()
+                .disabledReason(Feature.OFFLOADING)
+                .or(() -> rejectionReason(Action.ALTER, mode))
+                .or(this::notRestorableReason);
+    }
+
+    private Optional<String> disableRejectionReason() {
+        HistoryManifest manifest = dependencies.state().history().manifest();
+        if (dependencies.fence().mode() == Mode.OFF
+                || (!manifest.offloading().enabled() && manifest.fileSet().offloadedCount() == 0)) {
+            return Optional.empty();
+        }
+        return Optional.of("the backup's store holds the only copy of old messages of " + group()
+                + ": run 'argosy backup offload off', and wait until 'argosy backup status' shows nothing offloaded");
+    }
+
     private String takenOverByOtherClusterText() {
         return group() + " was taken over by another cluster. Stop its brokers; or, if the other cluster must not be"
                 + " used, stop that cluster, give this one a new backup.url, and run 'argosy backup reset"
                 + " --accept-two-primaries'";
     }
 
-    /** Returns why a hand-over could not complete now. It locks out all clients, so it must not start in that case. */
-    private Optional<String> handOverRejectionReason() {
+    /** Returns why the backup is not current. A hand-over, which locks out all clients, could then not complete. */
+    private Optional<String> notRestorableReason() {
         BackupInfo status = archiver.status();
         return switch (status.getState()) {
             case STARTING ->

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.Archive;
+import io.argosy.broker.leader.history.HistoryCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -33,8 +34,10 @@ public record BackupEnvironment(
     /**
      * The number of I/O threads that the backup needs: one for each parallel upload, plus five. Those five read the
      * Raft log, upload history files, write the backup's journal, handle checkpoints and expiry, and verify the backup.
+     * Offloading adds its uploads and downloads.
      */
-    public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 5;
+    public static final int IO_THREADS =
+            ChunkPipeline.UPLOADS_MAX + 5 + OffloadUploader.UPLOADS_MAX + HistoryCache.DOWNLOADS_MAX;
 
     public BackupEnvironment(
             BackupConfig config,

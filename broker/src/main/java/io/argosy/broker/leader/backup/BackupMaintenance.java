@@ -4,8 +4,10 @@ import io.argosy.archive.Archive;
 import io.argosy.archive.JournalWriter;
 import io.argosy.archive.VerificationProgress;
 import io.argosy.archive.VerificationReport;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.history.HistoryManifest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -201,10 +203,20 @@ final class BackupMaintenance {
             } else {
                 expiryTask.run(
                         "delete expired timelines",
-                        () -> archive.deleteExpiredTimelines(committedCutoffMillis) + archive.deleteExpiredHistory(),
+                        () -> archive.deleteExpiredTimelines(committedCutoffMillis)
+                                + archive.deleteExpiredHistory(this::isInManifest),
                         objects -> {});
             }
         });
+    }
+
+    /** Runs on the I/O executor. */
+    private boolean isInManifest(String name) {
+        HistoryManifest manifest = context.dependencies.state().history().manifest();
+        return HistoryFileName.parse(name)
+                .filter(parsed -> !manifest.hasDropped(parsed))
+                .filter(parsed -> manifest.files().containsKey(parsed.id()))
+                .isPresent();
     }
 
     boolean isExpiring() {

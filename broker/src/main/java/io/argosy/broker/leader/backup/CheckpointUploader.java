@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.CheckpointUpload;
+import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.HistoryObjects;
 import io.argosy.archive.JournalWriter;
 import io.argosy.broker.log.HistoryFileName;
@@ -87,16 +88,33 @@ final class CheckpointUploader {
 
     private void uploadNextHistoryFile(Deque<HistoryFileName> files) {
         HistoryFileName file = files.getFirst();
-        if (history.committedFile(file.id()).isEmpty()) {
+        Optional<HistoryFile> committed = history.committedFile(file.id());
+        if (committed.isEmpty()) {
             // The file was dropped. The next checkpoint skips the files that are uploaded by now.
             abandon();
             onFinished();
             lastCheckpointNanos = Optional.empty();
         } else if (context.mayUpload()) {
-            slot.run("upload a history file", () -> history.upload(file), bytes -> {
+            slot.run("upload a history file", () -> upload(committed.get()), bytes -> {
                 files.removeFirst();
                 context.chargeUploadRateLimit(bytes);
             });
+        }
+    }
+
+    /** Returns the uploaded bytes. Runs on the I/O executor. */
+    private long upload(HistoryFile file) throws IOException {
+        if (!file.isOffloaded()) {
+            return history.upload(file.name());
+        }
+        try {
+            history.copyOffloaded(file.name(), new OffloadedObjects(context.dependencies));
+            return file.name().sizeBytes();
+        } catch (DamagedObjectException e) {
+            // No retry can bring the file back, and the other messages need the checkpoint. The status reports the
+            // file.
+            log.debug("a checkpoint lists a missing offloaded file cause={}", e.getMessage());
+            return 0;
         }
     }
 

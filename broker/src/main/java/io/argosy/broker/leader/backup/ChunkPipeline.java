@@ -7,6 +7,7 @@ import io.argosy.broker.leader.backup.ChunkReader.Contents;
 import io.argosy.broker.leader.backup.ChunkReader.FileCommit;
 import io.argosy.broker.leader.backup.SessionContext.AppliedEnd;
 import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.raft.RaftStatus;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -155,8 +156,12 @@ final class ChunkPipeline {
                     return;
                 }
                 FileCommit commit = chunk.filesToUpload.getFirst();
-                Optional<HistoryFileName> file = history.committedFile(commit.fileId());
-                if (commit.index() <= context.trimIndex()
+                Optional<HistoryFile> committed = history.committedFile(commit.fileId());
+                Optional<HistoryFileName> file = committed.map(HistoryFile::name);
+                if (committed.filter(HistoryFile::isOffloaded).isPresent()) {
+                    // Its job has uploaded it before the commit.
+                    chunk.filesToUpload.removeFirst();
+                } else if (commit.index() <= context.trimIndex()
                         && file.filter(history::hasIntactCopy).isEmpty()) {
                     chunk.lacksFile = true;
                 } else if (file.isEmpty()) {

@@ -6,9 +6,11 @@ import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.history.HistoryFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.util.AbstractList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -18,11 +20,10 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
     /** Small buffers stay in the young generation of the heap. */
     private static final int PART_BYTES = 256 << 10;
 
-    /** Returns the name of a live or retired file; empty if it is staged, lost or dropped. Does not block. */
-    Optional<HistoryFileName> committedFile(long id) {
+    /** Returns a live or retired file; empty if it is staged, lost or dropped. Does not block. */
+    Optional<HistoryFile> committedFile(long id) {
         return Optional.ofNullable(state.history().manifest().files().get(id))
-                .filter(file -> file.state() == HistoryFile.State.LIVE || file.state() == HistoryFile.State.RETIRED)
-                .map(HistoryFile::name);
+                .filter(file -> file.state() == HistoryFile.State.LIVE || file.state() == HistoryFile.State.RETIRED);
     }
 
     /** Does not block. */
@@ -41,19 +42,59 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
         return name.sizeBytes();
     }
 
-    /** Reads a whole file. If it is corrupt, the replica starts to repair it, and this call fails. */
+    /** Uploads an offloaded file from the cache, and reads it back. */
+    void offload(HistoryFileName name) throws IOException {
+        HistoryDirectory cache = state.localHistory().directory().cache();
+        objects.uploadAndVerify(
+                name.toString(), partsOf(name, (position, length) -> cache.read(name, position, length)));
+    }
+
+    /** Copies an offloaded file to this store under the newest key, through a temporary file. */
+    void copyOffloaded(HistoryFileName name, OffloadedObjects source) throws IOException {
+        try (HistoryDirectory.Draft draft =
+                state.localHistory().directory().cache().newDraft()) {
+            source.download(name, draft);
+            objects.uploadAndVerify(name.toString(), partsOf(name, (position, length) -> {
+                ByteBuffer part = ByteBuffer.allocate(length);
+                draft.read(part, position);
+                return part;
+            }));
+        }
+    }
+
+    private interface PartReader {
+        ByteBuffer read(int position, int length) throws IOException;
+    }
+
+    /** Returns a list that reads a part whenever it is accessed, so that the file is never in memory as a whole. */
+    private static List<ByteBuffer> partsOf(HistoryFileName name, PartReader reader) {
+        return new AbstractList<>() {
+            @Override
+            public int size() {
+                return (name.sizeBytes() + PART_BYTES - 1) / PART_BYTES;
+            }
+
+            @Override
+            public ByteBuffer get(int index) {
+                int position = Objects.checkIndex(index, size()) * PART_BYTES;
+                try {
+                    return reader.read(position, Math.min(PART_BYTES, name.sizeBytes() - position));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        };
+    }
+
+    /** Verifies a local file, and returns its content. If it is corrupt, the replica starts to repair it, and this call fails. */
     List<ByteBuffer> read(HistoryFileName name) throws IOException {
         if (!hasIntactCopy(name)) {
             throw new IOException("this replica has no intact copy of history file " + name + " yet");
         }
         HistoryDirectory directory = state.localHistory().directory();
-        List<ByteBuffer> parts = new ArrayList<>();
+        List<ByteBuffer> parts = partsOf(name, (position, length) -> directory.read(name, position, length));
         CRC32C checksum = new CRC32C();
-        for (int position = 0; position < name.sizeBytes(); position += PART_BYTES) {
-            ByteBuffer part = directory.read(name, position, Math.min(PART_BYTES, name.sizeBytes() - position));
-            checksum.update(part.duplicate());
-            parts.add(part);
-        }
+        parts.forEach(checksum::update);
         if ((int) checksum.getValue() != name.checksum()) {
             throw directory.markCorrupt(name, "wrong checksum");
         }

@@ -3,8 +3,10 @@ package io.argosy.broker.leader.backup;
 import io.argosy.archive.Archive;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.backup.BackupState;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -84,6 +86,24 @@ public final class StoreProbe {
                         head.timeline(), dependencies.clock().millis());
             }
             return head.seal().map(seal -> "that timeline is sealed");
+        });
+    }
+
+    /** Checks that the store lists every offloaded file, so that a new timeline in it is complete. */
+    CompletableFuture<Optional<String>> checkOffloadedFiles() {
+        if (dependencies.state().history().manifest().fileSet().offloadedCount() == 0) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return runCheckAsync(() -> {
+            var objects = new OffloadedObjects(dependencies);
+            List<HistoryFileName> unlisted = objects.unlistedFiles();
+            if (unlisted.isEmpty()) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    "it lacks " + unlisted.size() + " offloaded files, which have no other copy; for example, "
+                            + objects.describe(unlisted.get(0))
+                            + ". Correct backup.url, or copy the objects to this store. If they are lost, delete their messages with 'argosy topic truncate'");
         });
     }
 

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.consume.RecreatedTopicOffsetGuard.ClientPosition;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -139,11 +140,14 @@ final class BatchReadService implements BatchReader {
                     return offsetOutOfRangeResult(bounds(), sink); // The messages were trimmed meanwhile.
                 }
                 return load(ranges, limit, sink, bounds);
+            } catch (FileNotCachedException e) {
+                var error = new BrokerError(ErrorCode.HA_NOT_AVAILABLE, String.valueOf(e.getMessage()));
+                return Optional.of(new Result(Optional.of(error), offset, bounds, false, Optional.of(e.download())));
             } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
                 // The queue index may point to log entries that this replica cannot read, for example while it installs
                 // a snapshot.
                 Bounds now = bounds();
-                String text = "this replica does not have the message, another may";
+                String text = "this replica does not have the message, another may: " + e.getMessage();
                 return offset < now.minOffset()
                         ? offsetOutOfRangeResult(now, sink)
                         : error(ErrorCode.HA_NOT_AVAILABLE, text, offset, now);

@@ -95,6 +95,15 @@ final class LeasedMessageLoader {
         return memoryExhausted;
     }
 
+    /** Returns the queue of the range that is being loaded, or else that of the last one. */
+    int currentQueueId() {
+        return batch.ranges()
+                .get(Math.min(loadedMessages.size(), batch.ranges().size() - 1))
+                .queue()
+                .key
+                .queueId();
+    }
+
     long bytes() {
         return bytes;
     }

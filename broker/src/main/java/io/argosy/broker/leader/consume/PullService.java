@@ -18,6 +18,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
@@ -100,6 +101,7 @@ final class PullService implements PullByOffsetApi {
 
         private final int messagesMax;
         private final long pollUntilNanos;
+        private final long downloadUntilNanos;
         private final Completion<PullResult> completion;
         private final ResponseMemoryReservation memory;
         /** Present while the pull waits for messages. */
@@ -133,6 +135,9 @@ final class PullService implements PullByOffsetApi {
             this.messagesMax = Math.max(1, Math.min(request.messagesMax(), ReadLimits.MESSAGES_MAX));
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
                     request.waitMax(), context, shared.loop().nanoTime());
+            long nowNanos = shared.loop().nanoTime();
+            this.downloadUntilNanos =
+                    nowNanos + Math.max(pollUntilNanos - nowNanos, ReadLimits.DOWNLOAD_WAIT_MIN.toNanos());
             this.completion = completion;
             this.memory = shared.responseMemory(context);
         }
@@ -264,10 +269,38 @@ final class PullService implements PullByOffsetApi {
                     : OptionalLong.empty();
         }
 
+        /** Runs on the event loop. */
+        private void awaitDownload(FileNotCachedException miss) {
+            EventLoop loop = shared.loop();
+            if (completion.isCancelled()) {
+                return;
+            }
+            if (loop.nanoTime() - downloadUntilNanos >= 0) {
+                completion.reject(ErrorCode.INTERNAL_ERROR, ReadFailures.textOf(miss));
+                return;
+            }
+            CompletableFuture<Boolean> download = miss.download();
+            EventLoop.Timer deadline = loop.scheduleAt(downloadUntilNanos, () -> download.complete(false));
+            var unused = download.thenRunAsync(
+                    () -> {
+                        deadline.cancel();
+                        shared.dependencies()
+                                .topicAccess()
+                                .readErrorAfterWait(context, topic.name(), group)
+                                .ifPresentOrElse(completion::reject, this::read);
+                    },
+                    loop::execute);
+        }
+
         private void onFailure(Throwable failure) {
             memory.release();
+            Optional<FileNotCachedException> miss = FileNotCachedException.in(failure);
+            if (miss.isPresent()) {
+                shared.loop().execute(() -> awaitDownload(miss.get()));
+                return;
+            }
             log.error("cannot read topic={} queueId={} offset={}", topic.name(), queueId, nextOffset, failure);
-            completion.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
+            completion.reject(ErrorCode.INTERNAL_ERROR, ReadFailures.textOf(failure));
         }
 
         /**

@@ -8,6 +8,7 @@ import io.argosy.broker.leader.leases.LeasedBatch;
 import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.StoredMessages;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
@@ -44,6 +45,8 @@ final class ReceiveResponder {
         ALL_SKIPPED,
         /** Some of the messages were deleted or compacted, or are for another consumer group. */
         SOME_MISSING,
+        /** The file of some messages is being downloaded. */
+        DOWNLOAD,
         UNREADABLE
     }
 
@@ -56,6 +59,9 @@ final class ReceiveResponder {
     private ActiveSubscription active;
     private boolean ackPromptly;
     private boolean probe;
+
+    /** Why nothing could be loaded. */
+    private Obstacle loadObstacle = Obstacle.UNREADABLE;
 
     ReceiveResponder(ReceiveOperation operation, ActiveSubscription active) {
         this.operation = operation;
@@ -123,7 +129,7 @@ final class ReceiveResponder {
                         confirmed, (loaded, done) -> respond(delivery, loaded), responder)
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
-                        onDeliveryFailed(delivery, failure);
+                        onDeliveryFailed(delivery, loader.currentQueueId(), failure);
                     }
                 });
     }
@@ -254,7 +260,7 @@ final class ReceiveResponder {
         } else if (skipped && loading.orElseThrow().allMessages().noneMatch(message -> message.isVisibleTo(group))) {
             operation.onNothingSent(opened, Obstacle.ALL_SKIPPED);
         } else {
-            operation.onNothingSent(opened, lost || skipped ? Obstacle.SOME_MISSING : Obstacle.UNREADABLE);
+            operation.onNothingSent(opened, lost || skipped ? Obstacle.SOME_MISSING : loadObstacle);
         }
     }
 
@@ -297,7 +303,7 @@ final class ReceiveResponder {
         }
     }
 
-    private void onDeliveryFailed(LeasedBatch delivery, Throwable failure) {
+    private void onDeliveryFailed(LeasedBatch delivery, int queueId, Throwable failure) {
         memory.release();
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -306,6 +312,14 @@ final class ReceiveResponder {
             // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
             // available to other consumers again.
             shared.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
+        } else if (cause instanceof FileNotCachedException miss) {
+            shared.loop().execute(() -> {
+                loadObstacle = Obstacle.DOWNLOAD;
+                if (!active.closed()) {
+                    active.awaitDownload(queueId, miss);
+                }
+                revokeLeases(delivery, Optional.empty(), false);
+            });
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
             shared.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));

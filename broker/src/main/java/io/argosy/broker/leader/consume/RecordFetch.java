@@ -13,6 +13,7 @@ import io.argosy.broker.api.RecordReader.QueueResult;
 import io.argosy.broker.leader.consume.QueueBatches.Selection;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
@@ -62,6 +63,10 @@ final class RecordFetch {
 
         boolean paused;
         boolean redirected;
+
+        /** Present if the last attempt to read has needed an offloaded file. */
+        Optional<FileNotCachedException> miss = Optional.empty();
+
         Optional<BrokerError> error = Optional.empty();
 
         /** The total size of the queue's messages below the requested offset. */
@@ -230,6 +235,7 @@ final class RecordFetch {
         var topics = new AuthorizedTopicLookup(service.topicAccess, caller, Use.ACKNOWLEDGE);
         boolean hasErrors = false;
         for (QueueState queue : queues) {
+            queue.miss = Optional.empty();
             try {
                 TopicView topic = topics.topicOf(queue.request.queue());
                 queue.paused = sink.isPaused() || !topic.clientPermission().mayRead();
@@ -286,7 +292,9 @@ final class RecordFetch {
         Runnable wake = this::wake;
         Set<Long> awaited = new HashSet<>();
         for (QueueState queue : queues) {
-            if (!queue.paused && awaited.add((long) queue.topicId << 32 | queue.id())) {
+            if (queue.miss.isPresent()) {
+                var unused = queue.miss.get().download().thenRun(wake);
+            } else if (!queue.paused && awaited.add((long) queue.topicId << 32 | queue.id())) {
                 waitCancellations.add(session.batches.awaitAppend(
                         queue.topicId, queue.id(), queue.readableEnd, request.isolation(), wake));
             }
@@ -348,7 +356,20 @@ final class RecordFetch {
             }
             return;
         }
-        complete(Optional.empty());
+        if (waitsForDownload()) {
+            reading = false;
+            awaitMessages();
+        } else {
+            complete(Optional.empty());
+        }
+    }
+
+    /** A queue whose file is being downloaded looks idle, and the other queues are served meanwhile. */
+    private boolean waitsForDownload() {
+        return bytes == 0
+                && remainingNanos() > 0
+                && queues.stream().anyMatch(queue -> queue.miss.isPresent())
+                && queues.stream().noneMatch(queue -> queue.error.isPresent() || queue.redirected);
     }
 
     private Next tryRead(QueueState queue, int position) {
@@ -357,6 +378,9 @@ final class RecordFetch {
         }
         try {
             return read(queue, position);
+        } catch (FileNotCachedException e) {
+            queue.miss = Optional.of(e);
+            return Next.CONTINUE;
         } catch (RuntimeException e) {
             queue.error = Optional.of(RecordReadService.errorOf(e, caller));
             costlyReads++;
@@ -458,7 +482,7 @@ final class RecordFetch {
         List<Selection> expected = new ArrayList<>();
         for (int i = 0; i < queues.size(); i++) {
             QueueState queue = queues.get((firstPosition + visitedCount + i) % queues.size());
-            if (queue.hasMessages() && queue.nextOffset < queue.readableEnd) {
+            if (queue.hasMessages() && queue.miss.isEmpty() && queue.nextOffset < queue.readableEnd) {
                 expected.add(
                         queue.selectNext(request.isolation(), Math.min(bytesMax, queue.request.bytesMax()), false));
             }

@@ -6,16 +6,19 @@ import io.argosy.broker.api.RecordReader.OffsetQuery;
 import io.argosy.broker.api.RecordReader.OffsetResult;
 import io.argosy.broker.api.RecordReader.Target;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.QueueIndex;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Looks up the offsets of one request, in short tasks, so that other readers are served in between. */
 final class RecordOffsetLookup {
 
     private static final int QUERIES_PER_TASK = 256;
+    private static final int FAILED_DOWNLOADS_MAX = 5;
 
     private final RecordReadService service;
     private final BatchLoader.Reader batches;
@@ -28,6 +31,8 @@ final class RecordOffsetLookup {
 
     /** The search of the current query, if it needs further tasks. */
     private @Nullable RecordTimeSearch search;
+
+    private int failedDownloads;
 
     RecordOffsetLookup(
             RecordReadService service,
@@ -59,10 +64,15 @@ final class RecordOffsetLookup {
         }
         for (int i = 0; i < QUERIES_PER_TASK && results.size() < queries.size(); i++) {
             OffsetQuery query = queries.get(results.size());
-            continueQuery(query).ifPresent(result -> {
-                results.add(result);
-                search = null;
-            });
+            try {
+                continueQuery(query).ifPresent(this::addResult);
+            } catch (FileNotCachedException e) {
+                if (failedDownloads < FAILED_DOWNLOADS_MAX) {
+                    continueAfter(e.download());
+                    return;
+                }
+                addResult(OffsetResult.failed(RecordReadService.errorOf(e, caller)));
+            }
             if (isByTime(query)) {
                 break;
             }
@@ -73,6 +83,20 @@ final class RecordOffsetLookup {
             batches.usesDisk = false;
             completion.complete(results);
         }
+    }
+
+    private void addResult(OffsetResult result) {
+        results.add(result);
+        search = null;
+    }
+
+    /** The current query starts again, because its search has stopped in the middle of a step. */
+    private void continueAfter(CompletableFuture<Boolean> download) {
+        search = null;
+        var unused = download.thenAccept(succeeded -> {
+            failedDownloads += succeeded ? 0 : 1;
+            batches.execute(this::run);
+        });
     }
 
     /** Returns empty if the query needs another task. */
@@ -95,6 +119,8 @@ final class RecordOffsetLookup {
             };
             service.requireTopic(topicId);
             return result;
+        } catch (FileNotCachedException e) {
+            throw e;
         } catch (RuntimeException e) {
             return Optional.of(OffsetResult.failed(RecordReadService.errorOf(e, caller)));
         }

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeaseTable;
 import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -52,6 +53,9 @@ final class ShareRecordLoader {
         long sentEndOffset;
         /** The end of the offsets that were searched for gaps. */
         long searchedEndOffset;
+
+        /** Present if loading has stopped at an offloaded file. */
+        Optional<FileNotCachedException> miss = Optional.empty();
 
         long bytes;
 
@@ -111,6 +115,8 @@ final class ShareRecordLoader {
                     session.reader.execute(this::loadQueues);
                     return;
                 }
+            } catch (FileNotCachedException e) {
+                queue.miss = Optional.of(e);
             } catch (RuntimeException e) {
                 // A client discards the records of a partition with an error. The next request meets the fault again.
                 if (queue.acquired.isEmpty()) {
@@ -280,6 +286,7 @@ final class ShareRecordLoader {
             active.averageMessageBytes = (int) (queue.bytes / count);
             shared.dependencies().liveness().recordReceived(session.clientId, (int) count);
         }
+        queue.miss.ifPresent(miss -> active.awaitDownload(queueId, miss));
         active.wake();
     }
 }

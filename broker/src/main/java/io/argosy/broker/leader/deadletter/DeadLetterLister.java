@@ -54,7 +54,7 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 .orElseGet(QueueProgress::new);
         long start = Math.max(from, gone.baseOffset());
         CompletableFuture<?> unused = leases.scanner()
-                .scanQueue(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
+                .scanWithDownloads(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
                 .whenComplete((sight, failure) -> {
                     if (sight == null) {
                         callback.accept(

@@ -133,7 +133,13 @@ public final class ExpiredMessageMover {
                             : propose(deadLetters.creationCommand(dlqName)))
                     .thenComposeAsync(
                             done -> context.queueMessages()
-                                    .read(queue.topicId(), queue.queueId(), firstOffset, span, BATCH_BYTES_MAX),
+                                    .readWithDownloads(
+                                            queue.topicId(),
+                                            queue.queueId(),
+                                            firstOffset,
+                                            span,
+                                            BATCH_BYTES_MAX,
+                                            context.workers()),
                             context.workers())
                     .thenComposeAsync(this::move, context.workers())
                     .whenComplete((done, failure) -> context.loop().execute(() -> finish(failure)));

@@ -107,7 +107,7 @@ public final class ManualDeadLetterMove {
 
     private void readMessage() {
         CompletableFuture<?> unused = leases.queueMessages()
-                .read(queue.topicId(), queue.queueId(), offset, 1, 1)
+                .readWithDownloads(queue.topicId(), queue.queueId(), offset, 1, 1, leases.workers())
                 .whenCompleteAsync(this::onMessageRead, leases.workers());
     }
 

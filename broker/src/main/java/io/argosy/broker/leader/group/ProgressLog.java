@@ -5,6 +5,7 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
@@ -13,9 +14,9 @@ import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -41,11 +42,15 @@ public record ProgressLog(LeaseContext context, LeaderSubscriptions subscription
     /** Runs the action on a worker after a leadership confirmation that concurrent requests share. Thread-safe. */
     public void runAfterLeadershipConfirmed(PendingRequest completion, Runnable action) {
         runAsLeader(completion, () -> {
-            CompletableFuture<Void> unused = subscriptions
+            var unused = subscriptions
                     .leadershipConfirmation()
-                    .thenRunAsync(action, context.workers())
+                    .thenComposeAsync(confirmed -> DownloadRetry.run(action, context.workers()), context.workers())
                     .whenComplete((done, failure) -> {
-                        if (failure != null) {
+                        if (failure != null && failure.getCause() instanceof CorruptEntryException unreadable) {
+                            completion.reject(
+                                    ErrorCode.INTERNAL_ERROR,
+                                    "messages cannot be read now: " + unreadable.getMessage());
+                        } else if (failure != null) {
                             completion.notLeader();
                         }
                     });

@@ -142,7 +142,7 @@ final class CompactionPass {
     private List<HistoryFile> nextFiles(long bytesMax) {
         List<HistoryFile> files = new ArrayList<>();
         long bytes = 0;
-        for (HistoryFile file : state.history().manifest().filesIn(HistoryFile.State.LIVE)) {
+        for (HistoryFile file : state.history().manifest().localFilesIn(HistoryFile.State.LIVE)) {
             if (doneFileIds.contains(file.id()) || !hasCoveredMessages(file)) {
                 doneFileIds.add(file.id());
             } else if (!files.isEmpty() && bytes + file.name().sizeBytes() > bytesMax) {

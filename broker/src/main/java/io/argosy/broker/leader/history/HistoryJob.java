@@ -15,11 +15,7 @@ import io.argosy.broker.state.records.DecompressionBuffer;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -30,28 +26,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes selected ranges to new history files, waits until a majority has them, and makes them live. A job that fails leaves only
+ * Writes selected ranges to new history files, waits until a majority or the store has them, and makes them live. A job that fails leaves only
  * staged files, which the next check drops. Runs on the thread of its {@link JobSteps}.
  */
 public final class HistoryJob {
 
     private static final Logger log = LoggerFactory.getLogger(HistoryJob.class);
 
-    /** A topic with this many bytes in a job gets files of its own, which can be dropped without a rewrite. */
-    private static final long OWN_FILES_BYTES = 4 << 20;
-
-    /** The same for a topic that has an eighth of a small job. */
-    private static final long OWN_FILES_BYTES_MIN = 64 << 10;
-
     private final ReplicatedState state;
     private final MessageLog messageLog;
     private final HistoryDirectory directory;
     private final JobSteps steps;
+    private final OffloadStore store;
     private final InstantSource clock;
     private final AtomicLong movedBytes = new AtomicLong();
     private long readBytes;
 
+    /** Creates a job that fails while offloading is on. */
     public HistoryJob(ReplicatedState state, MessageLog messageLog, JobSteps steps, InstantSource clock) {
+        this(state, messageLog, steps, OffloadStore.NONE, clock);
+    }
+
+    public HistoryJob(
+            ReplicatedState state, MessageLog messageLog, JobSteps steps, OffloadStore store, InstantSource clock) {
+        this.store = store;
         this.state = state;
         this.messageLog = messageLog;
         this.directory = state.localHistory().directory();
@@ -114,7 +112,8 @@ public final class HistoryJob {
         long previousMovedIndex = state.queues().movedIndex();
         return steps.runAfter(0, files::writeAll)
                 .whenComplete((names, failure) -> files.close())
-                .thenCompose(names -> new QuorumWait(steps, directory, names).await())
+                .thenCompose(localNames -> new QuorumWait(steps, directory, localNames).await())
+                .thenCompose(done -> files.awaitUploads())
                 .thenRun(beforeCommit)
                 .thenCompose(done -> steps.propose(
                         new CommitHistoryFiles(
@@ -150,7 +149,9 @@ public final class HistoryJob {
     private final class FileSequence {
 
         final List<HistoryFileName> names = new ArrayList<>();
-        private final Set<Integer> topicsWithOwnFiles = new HashSet<>();
+        private final List<HistoryFileName> localNames = new ArrayList<>();
+        private final List<CompletableFuture<Void>> uploads = new ArrayList<>();
+        private final FileGrouping grouping;
 
         private final PayloadSorter payloads;
         private final DecompressionBuffer decompressed = new DecompressionBuffer();
@@ -160,19 +161,8 @@ public final class HistoryJob {
 
         FileSequence(
                 List<SelectedRange> selected, Set<Integer> separateTopicIds, Function<JobRow, List<JobRow>> filter) {
-            topicsWithOwnFiles.addAll(separateTopicIds);
-            Map<Integer, Long> bytesByTopic = new HashMap<>();
-            selected.forEach(each -> bytesByTopic.merge(each.topic().topicId(), each.estimatedBytes(), Long::sum));
-            long eighth =
-                    bytesByTopic.values().stream().mapToLong(Long::longValue).sum() / 8;
-            bytesByTopic.forEach((topicId, bytes) -> {
-                if (bytes >= Math.min(OWN_FILES_BYTES, Math.max(OWN_FILES_BYTES_MIN, eighth))) {
-                    topicsWithOwnFiles.add(topicId);
-                }
-            });
-            List<SelectedRange> ranges = selected.stream()
-                    .sorted(Comparator.comparing(this::hasOwnFiles))
-                    .toList();
+            grouping = new FileGrouping(selected, separateTopicIds, FileGrouping.offloadsNewFiles(state));
+            List<SelectedRange> ranges = grouping.sort(selected);
             payloads = sorterOf(ranges);
             rows = new JobRows(ranges, payloads, filter);
         }
@@ -181,10 +171,25 @@ public final class HistoryJob {
             return names.stream().map(HistoryFileName::id).toList();
         }
 
-        private boolean hasOwnFiles(SelectedRange range) {
-            return topicsWithOwnFiles.contains(range.topic().topicId());
+        CompletableFuture<Void> awaitUploads() {
+            if (uploads.isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return steps.await(done -> {
+                var unused = CompletableFuture.allOf(uploads.toArray(CompletableFuture[]::new))
+                        .whenComplete((all, failure) -> {
+                            if (failure == null) {
+                                done.complete(null);
+                            } else {
+                                // The store has logged the cause, and reports it.
+                                done.completeExceptionally(
+                                        new JobSteps.InterruptedJobException("an upload has failed"));
+                            }
+                        });
+            });
         }
 
+        /** Returns the local files. Each offloaded one is uploaded while the next is written. */
         CompletableFuture<List<HistoryFileName>> writeAll() throws IOException {
             if (payloads.hasUnreadEntries()) {
                 payloads.readRun();
@@ -192,26 +197,32 @@ public final class HistoryJob {
             }
             JobRow first = rows.peek();
             if (first == null) {
-                return CompletableFuture.completedFuture(names);
+                return CompletableFuture.completedFuture(localNames);
             }
-            HistoryDirectory.Draft file = directory.newDraft();
+            FileGrouping.Group group = grouping.groupOf(first.selected().topic());
+            HistoryDirectory.Draft file = (group.offloaded() ? directory.cache() : directory).newDraft();
             draft = file;
-            return steps.propose(write(file, first.selected().topic().topicId()), HistoryFileName.class)
+            return steps.propose(write(file, group), HistoryFileName.class)
                     .thenCompose(name -> steps.runAfter(0, () -> {
                         file.publish(name);
                         file.close();
                         draft = null;
                         names.add(name);
+                        if (group.offloaded()) {
+                            uploads.add(store.upload(name));
+                        } else {
+                            localNames.add(name);
+                        }
                         return writeAll();
                     }));
         }
 
-        private AddHistoryFile write(HistoryDirectory.Draft file, int firstTopicId) throws IOException {
-            var writer = new HistoryFileWriter(file);
+        private AddHistoryFile write(HistoryDirectory.Draft file, FileGrouping.Group group) throws IOException {
+            var writer = new HistoryFileWriter(file, state.restores().points().logIndexes());
             for (JobRow row = rows.peek(); row != null; row = rows.peek()) {
                 SelectedRange next = row.selected();
                 if (!writer.hasRoomFor(row.payload())
-                        || (next.topic().topicId() != firstTopicId && hasOwnFiles(next))) {
+                        || !grouping.groupOf(next.topic()).equals(group)) {
                     break;
                 }
                 writer.add(next.topic().topicId(), next.queueId(), next.range(), row.payload());
@@ -220,7 +231,7 @@ public final class HistoryJob {
                 }
                 rows.remove();
             }
-            return writer.finish(clock.millis());
+            return writer.finish(clock.millis(), group.offloaded());
         }
 
         void close() {

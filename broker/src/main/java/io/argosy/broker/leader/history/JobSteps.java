@@ -51,7 +51,7 @@ public final class JobSteps {
         return runAfter(0, job);
     }
 
-    <T> CompletableFuture<T> runAfter(long millis, Step<T> step) {
+    public <T> CompletableFuture<T> runAfter(long millis, Step<T> step) {
         return await(
                 done -> {
                     if (millis == 0) {

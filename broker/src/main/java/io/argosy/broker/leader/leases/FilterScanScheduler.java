@@ -3,6 +3,7 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.leases.FilterScanner.ScanResult;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.broker.state.topic.TopicView;
@@ -180,6 +181,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                             queueId, sight.minOffset(), sight.firstOffset(), sight.hashes());
                     opened.wake();
                 }));
+            } catch (FileNotCachedException e) {
+                afterDownload(e, () -> scanMessageGroups(queueId, from, limit));
             } catch (StoreClosedException e) {
                 log.debug("message group lookup ended by shutdown topic={}", topic.name());
             } catch (RuntimeException e) {
@@ -193,6 +196,10 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                         () -> runIfOpen(opened -> scanMessageGroups(queueId, from, limit))));
             }
         });
+    }
+
+    private void afterDownload(FileNotCachedException miss, Runnable action) {
+        var unused = miss.download().thenRunAsync(() -> runIfOpen(opened -> action.run()), loop::execute);
     }
 
     private void runIfOpen(Consumer<LeaderSubscriptions.ActiveSubscription> action) {
@@ -244,14 +251,19 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             return;
         }
         if (found == null) {
-            log.warn(
-                    "messages cannot be read for a filter now, trying again group={} topic={} queueId={} offset={}",
-                    group,
-                    topic.name(),
-                    queueId,
-                    matches.scanEndOffset(),
-                    failure);
-            loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> runIfOpen(still -> scan(queueId, matches, limit)));
+            FileNotCachedException miss = FileNotCachedException.in(failure).orElse(null);
+            if (miss != null) {
+                afterDownload(miss, () -> scan(queueId, matches, limit));
+            } else {
+                log.warn(
+                        "messages cannot be read for a filter now, trying again group={} topic={} queueId={} offset={}",
+                        group,
+                        topic.name(),
+                        queueId,
+                        matches.scanEndOffset(),
+                        failure);
+                loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> runIfOpen(still -> scan(queueId, matches, limit)));
+            }
             matches.expectsMatches = false;
             opened.wake();
             return;

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -49,6 +50,12 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         look.start = look.scannedOffset;
         look.run();
         return look.result;
+    }
+
+    /** Like {@link #scanQueue}, but waits for an offloaded file instead of failing. */
+    public CompletableFuture<ScanResult> scanWithDownloads(
+            int topicId, int queueId, MessageFilter filter, long from, long limit, int matchesMax, long bytesMax) {
+        return DownloadRetry.of(() -> scanQueue(topicId, queueId, filter, from, limit, matchesMax, bytesMax), workers);
     }
 
     /**

@@ -10,6 +10,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.name.ResourceNames;
@@ -170,6 +171,20 @@ public final class LeaderSubscriptions {
             }
             serving = false;
             scheduleExpiry();
+        }
+
+        /** Leases nothing from a queue until the download of its next messages has ended. The other queues are served meanwhile. */
+        public void awaitDownload(int queueId, FileNotCachedException miss) {
+            subscription.setAwaitsDownload(queueId, true);
+            var unused = miss.download()
+                    .thenRunAsync(
+                            () -> {
+                                if (!closed) {
+                                    subscription.setAwaitsDownload(queueId, false);
+                                    wake();
+                                }
+                            },
+                            loop::execute);
         }
 
         /** Expires leases after a test has advanced the clock, and replaces the timer, which would fire too late. */
@@ -813,6 +828,11 @@ public final class LeaderSubscriptions {
         @Override
         public long[] readDeadlines(int queueId, long offset, int count) {
             return context.queueMessages().deadlines(key.topicId, queueId, offset, count);
+        }
+
+        @Override
+        public void awaitDownload(int queueId, FileNotCachedException miss) {
+            Optional.ofNullable(subscriptions.get(key)).ifPresent(active -> active.awaitDownload(queueId, miss));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.state.history.FileNotCachedException;
 import java.util.function.LongPredicate;
 
 /**
@@ -23,6 +24,9 @@ final class MessageExpiry {
 
         /** See {@link QueueMessageSource#deadlines}. */
         long[] readDeadlines(int queueId, long offset, int count);
+
+        /** Suspends delivery from the queue until the file with its next deadlines is downloaded. */
+        void awaitDownload(int queueId, FileNotCachedException miss);
 
         long nowMillis();
 
@@ -74,9 +78,14 @@ final class MessageExpiry {
      *     and {@code wanted}
      */
     long admit(QueueDeliveryState queue, long first, long end, long limit, LongPredicate wanted) {
-        long expired = deadlines.firstExpired(queue, first, end, nowMillis);
-        if (expired == first) {
+        long expired = deadlines.firstExpiredOrUnknown(queue, first, end, nowMillis);
+        if (expired > first) {
+            return expired;
+        }
+        if (deadlines.isExpired(queue, first, nowMillis)) {
             remove(queue, first, limit, wanted);
+        } else {
+            queueBlocked = true;
         }
         return expired;
     }

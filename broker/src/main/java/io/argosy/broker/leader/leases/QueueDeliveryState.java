@@ -47,6 +47,8 @@ public final class QueueDeliveryState {
     long endOffset;
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean inReadyQueues;
+    /** Whether the next messages are in an offloaded file that is being downloaded. Nothing is leased meanwhile. */
+    boolean awaitsDownload;
     /** Messages matching no filter were skipped up to this offset. Reset when {@link #filterSetVersion} changes. */
     long unmatchedSkippedUpToOffset;
 
@@ -152,10 +154,11 @@ public final class QueueDeliveryState {
 
     /** Returns whether the queue may have a message to deliver, regardless of memory limits. */
     boolean hasMessages() {
-        return fifoScheduler
-                .map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
-                .orElseGet(() -> !redeliverable.isEmpty()
-                        || !poisonMessageDetector.waitingSuspects.isEmpty()
-                        || nextOffset() < endOffset);
+        return !awaitsDownload
+                && fifoScheduler
+                        .map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
+                        .orElseGet(() -> !redeliverable.isEmpty()
+                                || !poisonMessageDetector.waitingSuspects.isEmpty()
+                                || nextOffset() < endOffset);
     }
 }

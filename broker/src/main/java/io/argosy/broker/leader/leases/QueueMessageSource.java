@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.HeldBackRanges;
 import io.argosy.broker.state.queue.OffsetInterval;
@@ -12,6 +13,7 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** Reads the committed messages of queues on this replica. Thread-safe; methods may block on the state store. */
 public interface QueueMessageSource extends QueueOffsetRanges {
@@ -24,6 +26,12 @@ public interface QueueMessageSource extends QueueOffsetRanges {
      * reached. Returns at least one message if any exists. Gaps are passed, and do not count.
      */
     CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
+
+    /** Like {@link #read}, but waits for an offloaded file instead of failing. Further attempts run on the executor. */
+    default CompletableFuture<List<StoredMessage>> readWithDownloads(
+            int topicId, int queueId, long offset, int messagesMax, long bytesMax, Executor executor) {
+        return DownloadRetry.of(() -> read(topicId, queueId, offset, messagesMax, bytesMax), executor);
+    }
 
     /** See {@link HeldBackRanges#committedEndOffset}. */
     default long committedEndOffset(int topicId, int queueId) {

@@ -300,6 +300,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 continue;
             }
             queue.inReadyQueues = false;
+            if (queue.awaitsDownload) {
+                continue;
+            }
             expiry.beginQueue();
             if (redelivery == Redelivery.NONE && limits.remainingUnackedCapacity(redelivery) > 0) {
                 leaser.probeWithNewestMessage(queue, request, batch);
@@ -334,6 +337,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     void onMessageGroupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
         fifoLeaser.onMessageGroupsScanned(queueId, minOffset, first, hashes);
         onQueueMayHaveMessages(leases.queue(queueId));
+    }
+
+    /** Suspends delivery from a queue during a download, or resumes it. */
+    void setAwaitsDownload(int queueId, boolean awaits) {
+        QueueDeliveryState queue = leases.queue(queueId);
+        queue.awaitsDownload = awaits;
+        if (!awaits) {
+            onQueueMayHaveMessages(queue);
+        }
     }
 
     /** Receives the matching offsets that a filter scan has found below {@code end}. */

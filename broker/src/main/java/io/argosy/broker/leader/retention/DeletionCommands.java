@@ -93,6 +93,10 @@ record DeletionCommands(ReplicatedState state, SpaceMonitor space, JobSteps step
         if (from >= start.offset()) {
             return;
         }
+        // Deleting offloaded messages must not download them, so all their offsets count as messages.
+        if (state.history().offloadedExtentAt(topicId, queueId, from).isPresent()) {
+            return;
+        }
         try {
             state.queues().visitGaps(topicId, queueId, from, start.offset(), gap -> {
                 append(start, gap, gaps);

@@ -76,6 +76,11 @@ final class FinishedMessageMeter {
         return measurement.result();
     }
 
+    /** Finished messages stay in a topic's files while some of these are offloaded, because measuring them would download them all. */
+    private boolean readsFiles() {
+        return opensFiles && !queues.hasOffloaded(topicId);
+    }
+
     /** Returns the size in the log of all the queue's messages below the offset, including deleted ones. */
     long bytesBefore(int queueId, long offset) {
         return queues.estimateFirstMessageAtOrAfter(topicId, queueId, offset)
@@ -110,7 +115,7 @@ final class FinishedMessageMeter {
             var finished = new OffsetSet();
             finished.addAll(acknowledged);
             try {
-                aborted.addTo(finished, queueId, opensFiles ? firstUnread : firstInLog);
+                aborted.addTo(finished, queueId, readsFiles() ? firstUnread : firstInLog);
             } catch (CorruptEntryException e) {
                 logUnreadable(queueId, e);
             }
@@ -120,7 +125,7 @@ final class FinishedMessageMeter {
             finishedByQueue.put(queueId, finished);
             acknowledgedByQueue.put(queueId, acknowledged);
             logBytes += bytesInLog(queueId, finished, firstInLog);
-            if (opensFiles) {
+            if (readsFiles()) {
                 for (HistoryTable.Located located : queues.history().extentsFrom(topicId, queueId, firstUnread)) {
                     addExtent(located, finished);
                 }

@@ -36,7 +36,7 @@ final class HistoryPlanner {
     private static final double NEARLY_FULL_GARBAGE_RATIO = 0.02;
 
     private static final int JOBS_PER_LIMIT = 32;
-    private static final long JOB_BYTES_MAX = 256 << 20;
+    static final long JOB_BYTES_MAX = 256 << 20;
     static final long SMALL_FILE_BYTES = 1 << 20;
     private static final int SMALL_FILES_MAX = 32;
 
@@ -158,7 +158,7 @@ final class HistoryPlanner {
     /** Returns the files for one job to rewrite: those with the most deleted data, or else many small ones. */
     static List<HistoryFile> planRewrite(StorageSnapshot storage) {
         RetentionCheck check = storage.check();
-        List<HistoryFile> candidates = storage.manifest().filesIn(HistoryFile.State.LIVE).stream()
+        List<HistoryFile> candidates = storage.manifest().localFilesIn(HistoryFile.State.LIVE).stream()
                 .filter(file -> storage.retainedBytesOf(file) > 0
                         && storage.isBackedUpOrInGap(file)
                         && !storage.unrewritableFileIds().contains(file.id()))

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
 import io.argosy.broker.leader.history.Compactor;
+import io.argosy.broker.leader.history.FileGrouping;
 import io.argosy.broker.leader.history.HistoryJob;
 import io.argosy.broker.leader.history.JobSteps;
 import io.argosy.broker.leader.history.RangeSelector;
@@ -15,6 +16,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DeleteBefore.StartOffset;
 import io.argosy.broker.state.history.DropHistoryFile;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryFile.State;
 import io.argosy.broker.state.history.HistoryManifest;
@@ -22,6 +24,7 @@ import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,6 +46,12 @@ import org.slf4j.LoggerFactory;
 final class HistoryRetention implements RetentionCheck.Handler {
 
     private static final Logger log = LoggerFactory.getLogger(HistoryRetention.class);
+
+    /** Each round examines this many of the live offloaded files, in turn. */
+    private static final int OFFLOADED_FILES_PER_ROUND = 1024;
+
+    /** A download must not hold back the other steps for long. */
+    private static final long DOWNLOAD_WAIT_MILLIS = 1000;
 
     private final LogRetention.Dependencies dependencies;
     private final ReplicatedState state;
@@ -70,6 +79,11 @@ final class HistoryRetention implements RetentionCheck.Handler {
 
     private boolean changed;
 
+    /** The ID from which this round examines offloaded files. It stays while rounds find work there. */
+    private long firstExaminedFileId;
+
+    private boolean hasChangedExaminedFiles;
+
     private boolean lastMoveFailed;
     private boolean lastMoveFreedSpace;
 
@@ -83,7 +97,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         this.topics = new StorageSnapshot.Topics(empty, Map.of(), false, SpaceShortage.of(empty, Map.of(), false, 0));
         this.steps = new JobSteps(dependencies.jobThread(), dependencies.proposer());
         this.selector = new RangeSelector(queues);
-        this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.clock());
+        this.job = new HistoryJob(state, dependencies.log(), steps, dependencies.offloadStore(), dependencies.clock());
         this.deletions = new DeletionCommands(state, dependencies.space(), steps, dependencies.clock());
         this.remover = new FinishedMessageRemover(dependencies, job, deletions, steps);
         this.compactor = new Compactor(new Compactor.Dependencies(state, job, steps, dependencies.clock()));
@@ -115,6 +129,7 @@ final class HistoryRetention implements RetentionCheck.Handler {
         return steps.start(check.isCurrent(), () -> {
             changed = false;
             long readBefore = job.readBytes();
+            advanceExaminedFiles();
             return drop(state.history().manifest().filesIn(State.STAGED).iterator())
                     .thenCompose(done -> {
                         measure(check);
@@ -129,6 +144,31 @@ final class HistoryRetention implements RetentionCheck.Handler {
         });
     }
 
+    private void advanceExaminedFiles() {
+        if (!hasChangedExaminedFiles) {
+            List<HistoryFile> examined = examinedOffloadedFiles(state.history().manifest());
+            firstExaminedFileId = examined.size() < OFFLOADED_FILES_PER_ROUND
+                    ? 0
+                    : examined.get(examined.size() - 1).id() + 1;
+        }
+        hasChangedExaminedFiles = false;
+    }
+
+    private List<HistoryFile> examinedOffloadedFiles(HistoryManifest manifest) {
+        List<HistoryFile> files = new ArrayList<>();
+        if (manifest.fileSet().offloadedCount() > 0) {
+            Iterator<HistoryFile> later =
+                    manifest.files().tailMap(firstExaminedFileId, true).values().iterator();
+            while (later.hasNext() && files.size() < OFFLOADED_FILES_PER_ROUND) {
+                HistoryFile file = later.next();
+                if (file.isOffloaded()) {
+                    files.add(file);
+                }
+            }
+        }
+        return files;
+    }
+
     private void measure(RetentionCheck check) {
         measuredTopics = Set.copyOf(state.topics().allIncludingDeleted());
         SpacePolicy policy = dependencies.space().refreshWithAllOrigins(check.isCurrent());
@@ -138,7 +178,8 @@ final class HistoryRetention implements RetentionCheck.Handler {
             if (topic.compactsAt(check.nowMillis())
                     && !topic.isDeleted()
                     && backlog.oldestMessage().isPresent()
-                    && state.savedMessages().bytesOf(topic.topicId()) == 0) {
+                    && state.savedMessages().bytesOf(topic.topicId()) == 0
+                    && !queues.hasOffloaded(topic.topicId())) {
                 compactable.put(topic, backlog.retainedBytes());
             }
         }
@@ -157,16 +198,16 @@ final class HistoryRetention implements RetentionCheck.Handler {
         // Deletions measure the sizes again, and a move makes them stale, so the pace is set between the two.
         if (previous.compareTo(RetentionStep.MOVE) < 0
                 && (step == RetentionStep.IDLE || step.compareTo(RetentionStep.MOVE) >= 0)) {
-            paceSends(planner, check);
+            paceSends(planner);
         }
         if (plan.action() instanceof RetentionAction.Wait wait) {
             obstacle = changed ? RetentionObstacle.NONE : wait.obstacle();
             return CompletableFuture.completedFuture(null);
         }
-        return run(plan.action(), check).thenCompose(done -> runStepsAfter(plan.step(), check));
+        return run(plan.action(), planner, check).thenCompose(done -> runStepsAfter(plan.step(), check));
     }
 
-    private void paceSends(RetentionPlanner planner, RetentionCheck check) {
+    private void paceSends(RetentionPlanner planner) {
         Map<Integer, Long> topicRates = new HashMap<>();
         for (TopicBacklog backlog : topics.shortage().urgentTopics()) {
             // A pass reads new messages twice.
@@ -178,11 +219,10 @@ final class HistoryRetention implements RetentionCheck.Handler {
                             limit -> topicRates.put(backlog.topic().topicId(), (long) (limit.freeBytes() / seconds)));
         }
         long bytes = planner.pendingJobBytes(lastMoveFreedSpace);
-        pacer.setPendingWork(
-                pacer.secondsFor(bytes), (double) bytes / HistoryPlanner.jobBytes(check.usableBytes()), topicRates);
+        pacer.setPendingWork(pacer.secondsFor(bytes), (double) bytes / planner.jobBytes(), topicRates);
     }
 
-    private CompletableFuture<Void> run(RetentionAction action, RetentionCheck check) {
+    private CompletableFuture<Void> run(RetentionAction action, RetentionPlanner planner, RetentionCheck check) {
         if (action instanceof RetentionAction.SetLimit limit) {
             return steps.propose(new SetStorageLimit(check.nowMillis(), limit.bytes()), Object.class)
                     .thenRun(() -> log.info("set the storage limit bytes={}", limit.bytes()));
@@ -206,13 +246,15 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 }
             });
         } else if (action instanceof RetentionAction.Move move) {
-            return move(move.upToIndex(), check);
+            return move(move.upToIndex(), planner.jobBytes());
         } else if (action instanceof RetentionAction.ReleaseSaved) {
             return releaseSavedMessages();
         } else if (action instanceof RetentionAction.Trim trim) {
             return trim(trim.upToIndex(), check);
         } else if (action instanceof RetentionAction.Rewrite rewrite) {
             return rewrite(rewrite.files(), check);
+        } else if (action instanceof RetentionAction.Convert convert) {
+            return convert(convert.files(), check);
         }
         return compactor
                 .runStep(
@@ -225,13 +267,19 @@ final class HistoryRetention implements RetentionCheck.Handler {
     private StorageSnapshot snapshot(RetentionCheck check) {
         HistoryManifest manifest = state.history().manifest();
         unshrinkableFiles.keySet().retainAll(manifest.files().keySet());
+        List<HistoryFile> examined =
+                new ArrayList<>(manifest.fileSet().localOrTransient().values());
+        examined.addAll(examinedOffloadedFiles(manifest));
+        Set<Long> unreadable = new HashSet<>();
         Map<Long, Long> retainedBytes = new HashMap<>();
         Set<Long> unrewritable = new HashSet<>();
-        for (HistoryFile file : manifest.files().values()) {
+        for (HistoryFile file : examined) {
             long bytes = file.hasLiveExtents() ? queues.historyUsage().retainedBytes(file) : 0;
             retainedBytes.put(file.id(), bytes);
-            if (bytes == unshrinkableFiles.getOrDefault(file.id(), 0L)
-                    || !state.localHistory().directory().hasIntact(file.name())) {
+            if (!state.localHistory().isReadable(file)) {
+                unreadable.add(file.id());
+            }
+            if (bytes == unshrinkableFiles.getOrDefault(file.id(), 0L) || unreadable.contains(file.id())) {
                 unrewritable.add(file.id());
             }
         }
@@ -244,11 +292,22 @@ final class HistoryRetention implements RetentionCheck.Handler {
                 LogRetention.archivedIndex(state),
                 retainedBytes,
                 unrewritable,
+                unreadable,
                 state.savedMessages().totalBytes(),
                 state.features().isOn(Feature.STORAGE_LIMIT)
                         ? OptionalLong.of(state.history().storageLimitBytes())
                         : OptionalLong.empty(),
-                lastCut);
+                lastCut,
+                storeState());
+    }
+
+    private StorageSnapshot.Store storeState() {
+        if (!FileGrouping.offloadsNewFiles(state)) {
+            return StorageSnapshot.Store.UNUSED;
+        }
+        return dependencies.offloadStore().acceptsUploads()
+                ? StorageSnapshot.Store.AVAILABLE
+                : StorageSnapshot.Store.UNAVAILABLE;
     }
 
     private CompletableFuture<Void> propose(Command command) {
@@ -336,17 +395,18 @@ final class HistoryRetention implements RetentionCheck.Handler {
     }
 
     private CompletableFuture<Void> drop(Iterator<HistoryFile> files) {
-        return files.hasNext()
-                ? propose(new DropHistoryFile(
-                                dependencies.clock().millis(), files.next().id(), false))
-                        .thenCompose(done -> drop(files))
-                : CompletableFuture.completedFuture(null);
+        if (!files.hasNext()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        HistoryFile file = files.next();
+        hasChangedExaminedFiles |= file.isOffloaded();
+        return propose(new DropHistoryFile(dependencies.clock().millis(), file.id(), false))
+                .thenCompose(done -> drop(files));
     }
 
-    private CompletableFuture<Void> move(long upToIndex, RetentionCheck check) {
+    private CompletableFuture<Void> move(long upToIndex, long jobBytes) {
         long movedIndex = queues.movedIndex();
-        RangeSelector.Selection selection = selector.fromLog(
-                state.topics().allIncludingDeleted(), upToIndex, HistoryPlanner.jobBytes(check.usableBytes()));
+        RangeSelector.Selection selection = selector.fromLog(state.topics().allIncludingDeleted(), upToIndex, jobBytes);
         var segments = new LogSegments(dependencies.log().segments());
         long selectedBytes = selection.ranges().stream()
                 .mapToLong(SelectedRange::estimatedBytes)
@@ -396,6 +456,44 @@ final class HistoryRetention implements RetentionCheck.Handler {
                                         "trimmed the log upToIndex={} usedPercent={}",
                                         upToIndex,
                                         Math.round(100 * check.usedRatio()))));
+    }
+
+    private CompletableFuture<Void> convert(List<HistoryFile> files, RetentionCheck check) {
+        hasChangedExaminedFiles |= files.get(0).isOffloaded();
+        return steps.runAfter(0, () -> {
+                    RangeSelector.Selection selection = selector.fromFiles(state.topics(), files);
+                    return job.run(selection.ranges(), queues.movedIndex(), files);
+                })
+                .thenCompose(done -> {
+                    markUnshrinkable(state.history().manifest().newestCommitIndex());
+                    return drop(new RetentionPlanner(snapshot(check))
+                            .unneededFiles()
+                            .iterator());
+                })
+                .exceptionallyCompose(failure -> FileNotCachedException.in(failure)
+                        .map(this::awaitDownload)
+                        .orElseGet(() -> CompletableFuture.failedFuture(failure)));
+    }
+
+    /** A batch is kept whole, so even a new file can be mostly deleted. Another rewrite would not shrink it. */
+    private void markUnshrinkable(long commitIndex) {
+        for (HistoryFile file :
+                state.history().manifest().files().descendingMap().values()) {
+            if (file.commitIndex() != commitIndex) {
+                return;
+            }
+            long bytes = queues.historyUsage().retainedBytes(file);
+            if (2 * bytes <= file.name().sizeBytes()) {
+                unshrinkableFiles.put(file.id(), bytes);
+            }
+        }
+    }
+
+    /** The next round follows at once if the file has arrived. */
+    private CompletableFuture<Void> awaitDownload(FileNotCachedException miss) {
+        CompletableFuture<Boolean> download = miss.download();
+        var unused = dependencies.jobThread().scheduleAfter(DOWNLOAD_WAIT_MILLIS, () -> download.complete(false));
+        return steps.after(download.thenRun(() -> {})).thenRun(() -> changed |= download.join());
     }
 
     private CompletableFuture<Void> rewrite(List<HistoryFile> files, RetentionCheck check) {

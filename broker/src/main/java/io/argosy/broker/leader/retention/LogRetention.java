@@ -3,7 +3,9 @@ package io.argosy.broker.leader.retention;
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.history.FileGrouping;
 import io.argosy.broker.leader.history.JobSteps;
+import io.argosy.broker.leader.history.OffloadStore;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
@@ -12,6 +14,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StoreClosedException;
@@ -78,6 +81,7 @@ public final class LogRetention {
             OpenTransactionGuard transactionGuard,
             PreTrimCopier copier,
             ScheduledTaskThread jobThread,
+            OffloadStore offloadStore,
             RetentionConfig config,
             InstantSource clock) {}
 
@@ -98,8 +102,10 @@ public final class LogRetention {
 
     private volatile Runnable checkRequester = () -> {};
     private volatile LongConsumer maxBytesListener = bytes -> {};
+    private volatile LongConsumer cacheLimitListener = bytes -> {};
     private volatile Optional<SettingsCopyWait> settingsWait = Optional.empty();
     private volatile boolean running;
+    private volatile long bytesWaitingForOffload;
     private volatile boolean waitingForBackup;
     private volatile Optional<String> runFailure = Optional.empty();
 
@@ -157,6 +163,16 @@ public final class LogRetention {
         maxBytesListener = listener;
     }
 
+    /** Sets the listener to which each check passes the space for copies of offloaded files. It must not block. */
+    public void setCacheLimitListener(LongConsumer listener) {
+        cacheLimitListener = listener;
+    }
+
+    /** Returns the size of the log and the local files that are due to be offloaded, as of the last check. */
+    public long bytesWaitingForOffload() {
+        return bytesWaitingForOffload;
+    }
+
     /** Makes all work wait for the settings of other broker groups. Call it before the first {@link #check}. */
     public void setSettingsWait(SettingsCopyWait wait) {
         settingsWait = Optional.of(wait);
@@ -207,8 +223,7 @@ public final class LogRetention {
             bytesSinceLastCheck += entry.frameBytes();
         }
         long trimIndex = queues.trimIndex();
-        long capacityBytes = lastCapacity.map(StorageCapacity::writableBytes).orElse(0L);
-        if (bytesSinceLastCheck < (long) (LOG_GROWTH_RATIO_PER_CHECK * capacityBytes) && trimIndex == seenTrimIndex) {
+        if (bytesSinceLastCheck < bytesPerCheck() && trimIndex == seenTrimIndex) {
             return false;
         }
         bytesSinceLastCheck = 0;
@@ -218,10 +233,22 @@ public final class LogRetention {
         return true;
     }
 
+    private long bytesPerCheck() {
+        long capacityBytes = lastCapacity.map(StorageCapacity::writableBytes).orElse(0L);
+        long bytes = (long) (LOG_GROWTH_RATIO_PER_CHECK * capacityBytes);
+        return offloading().enabled()
+                ? Math.min(bytes, OffloadPlanner.segmentBytes(offloading(), capacityBytes) / 2)
+                : bytes;
+    }
+
+    private Offloading offloading() {
+        return state.history().manifest().offloading();
+    }
+
     /** Omits the space that is reserved for one job: the files that are not live, and the moved segments. */
     private long usedBytes(RaftStatus status, StorageCapacity capacity) {
         long fileBytes = state.localHistory().sizeBytes();
-        long liveBytes = state.history().manifest().filesIn(HistoryFile.State.LIVE).stream()
+        long liveBytes = state.history().manifest().localFilesIn(HistoryFile.State.LIVE).stream()
                 .mapToLong(file -> file.name().sizeBytes())
                 .sum();
         long jobBytes = Math.max(0, fileBytes - liveBytes)
@@ -248,6 +275,9 @@ public final class LogRetention {
         shortOfSpace = usedRatio >= THRESHOLDS.reclaim();
         gate.onLogMeasured(usedBytes, capacity);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
+        cacheLimitListener.accept(OffloadPlanner.cacheBytes(
+                capacity, status.logBytes() + state.localHistory().sizeBytes()));
+        prepareOffloading(segments, capacity);
         // Only sends fill a segment, so the only one would stay for as long as they are rejected.
         if (gate.rejectionReason().isPresent()
                 && segments.sealed().isEmpty()
@@ -264,7 +294,7 @@ public final class LogRetention {
         if (!status.isLeader()) {
             gate.floods().acceptAllTopics();
         }
-        waitingForBackup &= status.isLeader() && shortOfSpace;
+        waitingForBackup &= status.isLeader() && (shortOfSpace || bytesWaitingForOffload > 0);
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
         // This log may hold messages that never reached the standby.
         if (status.isLeader()
@@ -277,13 +307,46 @@ public final class LogRetention {
         }
     }
 
+    /** Ends the open segment early, because only whole segments leave the disk, and measures what waits. */
+    private void prepareOffloading(LogSegments segments, StorageCapacity capacity) {
+        if (!FileGrouping.offloadsNewFiles(state)) {
+            bytesWaitingForOffload = 0;
+            return;
+        }
+        if (segments.openBytes() >= OffloadPlanner.segmentBytes(offloading(), capacity.usableBytes())) {
+            raft.rollSegment();
+        }
+        long bytes = Math.max(
+                0,
+                segments.bytesFreedBy(indexToOffload(segments, capacity)) - segments.bytesFreedBy(queues.movedIndex()));
+        for (HistoryFile file : state.history().manifest().localFilesIn(HistoryFile.State.LIVE)) {
+            for (HistoryFile.TopicPart part : file.topics()) {
+                if (state.topics()
+                        .topicIncludingDeleted(part.topicId())
+                        .filter(Offloading::appliesTo)
+                        .isPresent()) {
+                    bytes += part.fileBytes();
+                }
+            }
+        }
+        bytesWaitingForOffload = bytes;
+    }
+
+    /** Returns the end of the segments that are due to be offloaded; 0 if there are none. */
+    private long indexToOffload(LogSegments segments, StorageCapacity capacity) {
+        return FileGrouping.offloadsNewFiles(state)
+                ? OffloadPlanner.indexBeyondLocalLog(segments, offloading(), capacity.usableBytes())
+                : 0;
+    }
+
     private void deleteDroppedFiles() {
         HistoryManifest manifest = unflushedManifest == null ? state.history().manifest() : unflushedManifest;
         unflushedManifest = null;
         if (state.localHistory().directory().names().stream().noneMatch(manifest::hasDropped)) {
             return;
         }
-        if (shortOfSpace && stateMachine.durableAppliedIndex() < manifest.lastCommandIndex()) {
+        if ((shortOfSpace || offloading().enabled())
+                && stateMachine.durableAppliedIndex() < manifest.lastCommandIndex()) {
             stateMachine.flush();
         }
         if (stateMachine.durableAppliedIndex() < manifest.lastCommandIndex()) {
@@ -356,7 +419,7 @@ public final class LogRetention {
         if (status.firstIndex() > trimIndex) {
             return false;
         }
-        if (usedRatio >= THRESHOLDS.earlyMove()
+        if ((usedRatio >= THRESHOLDS.earlyMove() || offloading().enabled())
                 && trimIndex > segmentsDeletedUpToIndex
                 && stateMachine.durableAppliedIndex() < trimIndex) {
             long startMillis = clock.millis();
@@ -382,7 +445,9 @@ public final class LogRetention {
         // Measuring all queues is expensive, and deleted data can keep the storage above the trim threshold for long.
         boolean hasGrown = (usedRatio >= THRESHOLDS.earlyMove() || historyRetention.hasCompactedTopics())
                 && Math.abs(usedBytes - lastRunUsedBytes) >= LOG_GROWTH_RATIO_PER_CHECK / 2 * limitBytes;
+        long offloadIndex = indexToOffload(segments, capacity);
         boolean isIdle = !hasGrown
+                && offloadIndex <= queues.trimIndex()
                 && usedRatio < THRESHOLDS.nearlyFull()
                 && Math.abs(now - lastRunMillis) < IDLE_RUN_INTERVAL_MILLIS;
         if (hasHistoryFiles && !expiryIsDue && !runContinues && !waitingForBackup && isIdle) {
@@ -392,15 +457,15 @@ public final class LogRetention {
         lastRunUsedBytes = usedBytes;
         long archivedIndex = archivedIndex(state);
         waitingForBackupSinceMillis = waitingForBackup ? waitingForBackupSinceMillis : now;
-        long unarchivedFileIndex = state.history().manifest().files().values().stream()
-                .mapToLong(HistoryFile::commitIndex)
-                .filter(index -> index > Math.max(archivedIndex, queues.trimIndex()))
-                .max()
-                .orElse(0);
+        long newestFileIndex = state.history().manifest().newestCommitIndex();
+        long unarchivedFileIndex = newestFileIndex > Math.max(archivedIndex, queues.trimIndex()) ? newestFileIndex : 0;
         // A backup that already has a gap gains nothing from waiting.
         long waitedMillis =
                 queues.trimIndex() > archivedIndex ? Long.MAX_VALUE : Math.abs(now - waitingForBackupSinceMillis);
         var target = TrimTarget.of(segments, usedBytes, limitBytes, archivedIndex, unarchivedFileIndex, waitedMillis);
+        if (FileGrouping.offloadsNewFiles(state)) {
+            target = target.withoutGap(archivedIndex, offloadIndex);
+        }
         waitingForBackup = target.waitsForBackup();
         gate.setTrimWaitsForBackup(waitingForBackup);
         var check = new RetentionCheck(

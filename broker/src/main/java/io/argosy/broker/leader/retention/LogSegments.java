@@ -15,6 +15,10 @@ record LogSegments(List<SegmentSummary> all) {
         return all.stream().mapToLong(SegmentSummary::bytes).sum();
     }
 
+    long openBytes() {
+        return all.get(all.size() - 1).bytes();
+    }
+
     List<SegmentSummary> sealed() {
         return all.subList(0, all.size() - 1);
     }

@@ -65,7 +65,7 @@ public final class PendingMessageBudget {
     }
 
     private static long bytesMax(StorageLimits now) {
-        return Math.min(BYTES_MAX, now.limitBytes() / 4);
+        return Math.min(BYTES_MAX, Math.min(now.limitBytes(), now.localLimitBytes()) / 4);
     }
 
     /** Returns the error text if the topic currently rejects delayed and half messages. */

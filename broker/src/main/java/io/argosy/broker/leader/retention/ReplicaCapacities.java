@@ -118,7 +118,10 @@ final class ReplicaCapacities {
         long maxBytesInEffect = Math.max(configuredBytes, Math.min(storedBytes, configuredPeakBytes));
 
         long usedBytes = status.logBytes() + state.localHistory().sizeBytes();
-        long diskBytes = Math.max(1, config.capacity().diskBytesMax(usedBytes, status.spareSegmentBytes()));
+        // The cache shrinks as the log grows.
+        long cachedBytes = state.localHistory().directory().cache().sizeBytes();
+        long diskBytes =
+                Math.max(1, config.capacity().diskBytesMax(usedBytes, status.spareSegmentBytes() + cachedBytes));
         long diskPeakBytes = diskPeak.update(
                 nowMillis, diskBytes, storedBytes == 0 && config.capacity().isFixed() ? configuredBytes : storedBytes);
         if (!state.features().isOn(Feature.HISTORY_FILES)) {

@@ -29,6 +29,9 @@ sealed interface RetentionAction {
 
     record Rewrite(List<HistoryFile> files) implements RetentionAction {}
 
+    /** Rewrites files as offloaded or as local ones, even if that frees no space. */
+    record Convert(List<HistoryFile> files) implements RetentionAction {}
+
     record Compact(NavigableSet<Integer> topicIds) implements RetentionAction {}
 
     /** Ends the round. */

@@ -39,7 +39,7 @@ final class RetentionPlanner {
 
     private Optional<? extends RetentionAction> actionOf(RetentionStep step) {
         long movedIndex = storage.manifest().movedIndex();
-        long limitBytes = storage.topics().policy().limits().limitBytes();
+        long limitBytes = storage.topics().policy().limits().localLimitBytes();
         boolean isLimitKnown = storage.check().capacity().isLimitKnown();
         return switch (step) {
             case IDLE -> Optional.empty();
@@ -68,10 +68,12 @@ final class RetentionPlanner {
             case REWRITE ->
                 Optional.of(HistoryPlanner.planRewrite(storage))
                         .filter(files -> !files.isEmpty()
+                                && storage.store() != StorageSnapshot.Store.UNAVAILABLE
                                 && hasSpaceForJob(0)
                                 && !(storage.check().isNearlyFull()
                                         && actionOf(RetentionStep.MOVE).isPresent()))
                         .map(RetentionAction.Rewrite::new);
+            case CONVERT -> convert();
             case COMPACT ->
                 Optional.of(topicsToCompact())
                         .filter(ids -> !ids.isEmpty() && movedIndex > 0 && hasSpaceForJob(logBytesOf(ids)))
@@ -90,9 +92,18 @@ final class RetentionPlanner {
         return Optional.of(new RetentionAction.Expire(byAge));
     }
 
+    private Optional<RetentionAction> convert() {
+        List<HistoryFile> files = OffloadPlanner.planConversion(storage);
+        if (files.isEmpty() || !hasSpaceForJob(0)) {
+            return Optional.empty();
+        }
+        return Optional.of(new RetentionAction.Convert(files));
+    }
+
     private Optional<RetentionAction> removeFinished() {
         TopicBacklog topic = storage.topics().shortage().finishedTopic().orElse(null);
         if (topic == null
+                || storage.store() == StorageSnapshot.Store.UNAVAILABLE
                 || storage.manifest().movedIndex() == 0
                 || !hasSpaceForJob(Math.min(topic.unreadBytes(), topic.retainedLogBytes()))) {
             return Optional.empty();
@@ -106,10 +117,14 @@ final class RetentionPlanner {
     }
 
     List<HistoryFile> unneededFiles() {
-        return storage.manifest().files().values().stream()
+        return storage.files().stream()
                 .filter(file -> storage.isBackedUpOrInGap(file) && storage.retainedBytesOf(file) == 0)
                 .limit(DROPS_PER_ROUND_MAX)
                 .toList();
+    }
+
+    long jobBytes() {
+        return storage.jobBytes();
     }
 
     RetentionAction.Move move() {
@@ -122,6 +137,9 @@ final class RetentionPlanner {
     private RetentionAction.Move planMove() {
         long movedIndex = storage.manifest().movedIndex();
         RetentionAction.Move planned = HistoryPlanner.planMove(storage);
+        if (storage.store() != StorageSnapshot.Store.UNUSED) {
+            planned = OffloadPlanner.planMove(storage, planned);
+        }
         // The first jobs after an upgrade move the saved messages. A trim that is behind must catch up first.
         long upToIndex = movedIndex > storage.trimIndex() ? 0 : Math.max(planned.upToIndex(), storage.trimIndex());
         // Gaps wait for the first job, which ends the rules of lower feature levels.
@@ -192,6 +210,9 @@ final class RetentionPlanner {
         long retainedBytes = storage.topics().policy().retainedBytes();
         if (!check.isNearlyFull()) {
             return RetentionObstacle.NONE;
+        } else if (storage.store() == StorageSnapshot.Store.UNAVAILABLE
+                || (storage.store() == StorageSnapshot.Store.AVAILABLE && waitsForBackup())) {
+            return RetentionObstacle.STORE;
         } else if (waitsForBackup()) {
             return RetentionObstacle.BACKUP;
         } else if (retainedBytes <= THRESHOLDS.undeletable() * check.usableBytes()) {

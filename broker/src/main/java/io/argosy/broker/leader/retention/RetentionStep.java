@@ -12,5 +12,6 @@ public enum RetentionStep {
     RELEASE_SAVED_MESSAGES,
     TRIM,
     REWRITE,
+    CONVERT,
     COMPACT
 }

@@ -4,6 +4,7 @@ import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
 import io.argosy.broker.leader.retention.TopicBacklog.Charge;
 import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,9 +28,16 @@ public final class SendLimits {
     /** Copies always get this part of a limit. Otherwise one failing message could keep the consumers from freeing a full storage. */
     private static final double COPIES_RATIO_MIN = 0.02;
 
+    /** The rest of the replicas' space is for the log and the cache. */
+    private static final double LOCAL_TOPICS_RATIO = 0.5;
+
     private final StorageLimits limits;
     private final Map<Integer, Long> reserves;
     private final SharedBudget budget;
+
+    /** The budget of the topics that are never offloaded. */
+    private final SharedBudget localBudget;
+
     private final long totalBytes;
     private final long totalBytesMax;
 
@@ -59,6 +67,15 @@ public final class SendLimits {
             }
         }
         this.copies = new ProtectedCopies(limits, backlogs);
+        this.localBudget = limits.divideBudgetAmongTopics(
+                (long) (LOCAL_TOPICS_RATIO * limits.localLimitBytes()),
+                backlogs.stream()
+                        .filter(backlog -> staysLocal(backlog.topic()))
+                        .map(backlog -> new SharedBudget.Usage(
+                                backlog.topic().topicId(),
+                                limits.namespaceOf(backlog.topic()),
+                                backlog.ownShareBytes()))
+                        .toList());
         List<SharedBudget.Usage> uses = new ArrayList<>();
         namespaces.forEach((topicId, namespace) -> uses.add(new SharedBudget.Usage(
                 topicId, namespace, Math.max(0, bytesByTopic.getOrDefault(topicId, 0L) - reserveOf(topicId)))));
@@ -74,6 +91,10 @@ public final class SendLimits {
                 limits.hasHistoryFiles() ? totalBytesMax - reservedBytes : limits.poolBytes(), uses);
     }
 
+    private boolean staysLocal(TopicView topic) {
+        return limits.exceedsDisks() && !Offloading.appliesTo(topic);
+    }
+
     long reserveOf(int topicId) {
         return reserves.getOrDefault(topicId, 0L);
     }
@@ -87,7 +108,8 @@ public final class SendLimits {
                 : Long.MAX_VALUE;
         long share = Math.min(
                 budget.shareOf(topicId, limits.namespaceOf(topic)), Math.max(0, freeBytes - reserveOf(topicId)));
-        return Math.min(reserveOf(topicId) + share, namespaceShareBytes(topic));
+        long localShare = staysLocal(topic) ? localBudget.shareOf(topicId, limits.namespaceOf(topic)) : Long.MAX_VALUE;
+        return Math.min(Math.min(reserveOf(topicId) + share, localShare), namespaceShareBytes(topic));
     }
 
     private long namespaceShareBytes(TopicView topic) {

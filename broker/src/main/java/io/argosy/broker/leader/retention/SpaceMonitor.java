@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
@@ -31,7 +32,7 @@ public final class SpaceMonitor {
     private final LogCapacity capacity;
 
     // Until the first measurement, the limits reject nothing.
-    private volatile long limitBytes = Long.MAX_VALUE / 4;
+    private volatile long localLimitBytes = Long.MAX_VALUE / 4;
     private final AtomicLong poolBytes = new AtomicLong(-1);
 
     private volatile NamespaceReserves namespaces = NamespaceReserves.NONE;
@@ -72,10 +73,10 @@ public final class SpaceMonitor {
     }
 
     private StorageLimits updateLimits(long limit) {
-        limitBytes = limit;
+        localLimitBytes = limit;
         // A limit that follows the free disk space changes all the time, so the pool shrinks only after it has fallen
         // by a fifth.
-        long regular = StorageLimits.poolBytesFor(limit);
+        long regular = StorageLimits.poolBytesFor(offloading().storageLimitBytes(limit));
         poolBytes.updateAndGet(previous ->
                 capacity.isFixed() ? regular : Math.max(regular, Math.min(previous, regular + regular / 4)));
         return lastLimits();
@@ -85,10 +86,15 @@ public final class SpaceMonitor {
     public StorageLimits lastLimits() {
         long pool = poolBytes.get();
         return new StorageLimits(
-                limitBytes,
+                offloading().storageLimitBytes(localLimitBytes),
                 pool < 0 ? TopicLimits.RESERVE_BYTES_MAX : pool,
                 namespaces,
-                state.features().isOn(Feature.HISTORY_FILES));
+                state.features().isOn(Feature.HISTORY_FILES),
+                localLimitBytes);
+    }
+
+    private Offloading offloading() {
+        return state.history().manifest().offloading();
     }
 
     /** Returns the policy that the leader refreshes every few seconds; empty on a follower. Does not block. */
@@ -116,7 +122,7 @@ public final class SpaceMonitor {
         SpacePolicy policy = new SpacePolicy(limits, all);
         long targetBytes = measured.targetLimitBytes();
         long deferredBytes = 0;
-        if (targetBytes < limits.limitBytes()) {
+        if (targetBytes < limits.localLimitBytes()) {
             LimitReduction reduction = reductionTo(targetBytes, all);
             Optional<String> harm = reduction.harm();
             if (harm.isEmpty()) {
@@ -141,12 +147,58 @@ public final class SpaceMonitor {
     }
 
     private LimitReduction reductionTo(long bytes, List<TopicBacklog> all) {
-        var lowered = new StorageLimits(
-                bytes,
-                StorageLimits.poolBytesFor(bytes),
-                namespaces,
-                state.features().isOn(Feature.HISTORY_FILES));
-        return new LimitReduction(new SpacePolicy(lowered, all));
+        return new LimitReduction(policyWith(offloading(), bytes, all));
+    }
+
+    private SpacePolicy policyWith(Offloading offloading, long localBytes, List<TopicBacklog> all) {
+        long bytes = offloading.storageLimitBytes(localBytes);
+        return new SpacePolicy(
+                new StorageLimits(
+                        bytes,
+                        StorageLimits.poolBytesFor(bytes),
+                        namespaces,
+                        state.features().isOn(Feature.HISTORY_FILES),
+                        localBytes),
+                all);
+    }
+
+    /** Returns why other settings of offloading would delete messages or reject sends; empty if they are harmless. */
+    public Optional<String> harmOf(Offloading wanted) {
+        long localBytes = limits().localLimitBytes();
+        if (wanted.localLogBytes() > wanted.localLogBytesWithin(localBytes)) {
+            return Optional.of(
+                    "the local log can be at most " + ByteSizes.format(wanted.localLogBytesWithin(localBytes))
+                            + ", a quarter of what the replicas can hold. Lower --local-log, or raise raft.maxBytes");
+        }
+        List<TopicBacklog> all = backlogs.measureAll();
+        SpacePolicy before = policyWith(offloading(), localBytes, all);
+        SpacePolicy after = policyWith(wanted, localBytes, all);
+        long keptBytes =
+                (long) (StorageThresholds.THRESHOLDS.retained() * after.limits().limitBytes());
+        String remedy = ". Shorten the retention or truncate topics first, or raise "
+                + (wanted.enabled() ? "--limit" : "raft.maxBytes");
+        if (after.limits().limitBytes() < before.limits().limitBytes() && after.retainedBytes() > keptBytes) {
+            return Optional.of(
+                    "it retains " + ByteSizes.format(after.retainedBytes()) + " of messages, but a storage limit of "
+                            + ByteSizes.format(after.limits().limitBytes()) + " keeps only "
+                            + ByteSizes.format(keptBytes) + remedy);
+        }
+        for (TopicBacklog backlog : all) {
+            if (rejectsSends(after, backlog) && !rejectsSends(before, backlog)) {
+                return Optional.of("topic " + backlog.topic().name() + " would exceed its share of "
+                        + ByteSizes.format(after.shareBytes(backlog)) + ", and reject sends"
+                        + (Offloading.appliesTo(backlog.topic())
+                                ? remedy
+                                : ". Compacted topics stay on the replicas, so raise raft.maxBytes"));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean rejectsSends(SpacePolicy policy, TopicBacklog backlog) {
+        return policy.sendLimitOf(backlog)
+                .filter(limit -> limit.freeBytes() <= 0)
+                .isPresent();
     }
 
     private void warnOnce(long targetBytes, String harm) {
@@ -155,7 +207,7 @@ public final class SpaceMonitor {
                     "a lower raft.maxBytes applies only an hour after the change, because {}. To prevent that, raise"
                             + " raft.maxBytes and run 'argosy raft reload' for each replica limitBytes={} lowerBytes={}",
                     harm,
-                    limitBytes,
+                    localLimitBytes,
                     targetBytes);
         }
     }
@@ -167,7 +219,7 @@ public final class SpaceMonitor {
 
     /** Describes what a storage limit would do to messages that are still needed, and when; empty if it is harmless or no reduction. */
     public Optional<String> warningForLimit(long bytes) {
-        if (bytes >= limits().limitBytes() || !state.features().isOn(Feature.HISTORY_FILES)) {
+        if (bytes >= limits().localLimitBytes() || !state.features().isOn(Feature.HISTORY_FILES)) {
             return Optional.empty();
         }
         String time = state.features().isOn(Feature.STORAGE_LIMIT)

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import static io.argosy.broker.leader.retention.StorageThresholds.THRESHOLDS;
 
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.history.HistoryUsage;
 import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.LogSpace;
@@ -70,9 +71,11 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
         public LogSpace logSpace() {
             RaftStatus status = source.raft.status();
             long historyBytes = source.state.localHistory().sizeBytes();
-            long limitBytes = policy.limits().limitBytes();
+            long limitBytes = policy.limits().localLimitBytes();
             LogSpace.Builder space = LogSpace.newBuilder()
                     .setHistoryBytes(historyBytes)
+                    .setOffloadedBytes(
+                            source.state.history().manifest().fileSet().offloadedBytes())
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
                     .setFreeBytes(Math.max(0, limitBytes - status.logBytes() - historyBytes))
@@ -102,7 +105,9 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
             }
             TopicBacklog measured = backlogsByTopicId.get(topic.topicId());
             TopicBacklog backlog = measured == null ? source.backlogs.backlogOf(topic) : measured;
+            HistoryUsage.TopicUsage moved = source.state.queues().historyUsage().of(topic.topicId());
             TopicSpace.Builder space = TopicSpace.newBuilder()
+                    .setOffloadedBytes(moved.offloadedBytes())
                     .setStoredBytes(backlog.storedBytes())
                     .setRetainedBytes(backlog.retainedBytes())
                     .setOldestMessageMillis(backlog.oldestMessage()
@@ -110,12 +115,7 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
                             .orElse(0L))
                     .setUnreadBytes(backlog.unreadBytes())
                     .setLowerBound(backlog.sizesAreLowerBounds())
-                    .setSavedBytes(source.state.savedMessages().bytesOf(topic.topicId())
-                            + source.state
-                                    .queues()
-                                    .historyUsage()
-                                    .of(topic.topicId())
-                                    .retainedBytes());
+                    .setSavedBytes(source.state.savedMessages().bytesOf(topic.topicId()) + moved.retainedBytes());
             if (measured != null) {
                 space.setShareBytes(policy.shareBytes(measured)).setIsProtected(policy.isBacklogProtected(measured));
             }

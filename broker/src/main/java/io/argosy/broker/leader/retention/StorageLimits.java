@@ -11,12 +11,24 @@ import java.util.Map;
 /**
  * The limits that the space rules of a broker group start from.
  *
- * @param limitBytes the limit for the log and the history files together
+ * @param limitBytes the limit for the log and the history files together, including offloaded ones
  * @param poolBytes the most that reserves and small unread backlogs keep together
  * @param hasHistoryFiles whether the feature level allows history files. If not, undeletable messages are saved in the state
  *     store, and have a smaller budget
+ * @param localLimitBytes the size that the replicas can hold. It equals {@code limitBytes} unless offloading is on
  */
-public record StorageLimits(long limitBytes, long poolBytes, NamespaceReserves namespaces, boolean hasHistoryFiles) {
+public record StorageLimits(
+        long limitBytes, long poolBytes, NamespaceReserves namespaces, boolean hasHistoryFiles, long localLimitBytes) {
+
+    /** Creates the limits of a broker group that does not offload. */
+    public StorageLimits(long limitBytes, long poolBytes, NamespaceReserves namespaces, boolean hasHistoryFiles) {
+        this(limitBytes, poolBytes, namespaces, hasHistoryFiles, limitBytes);
+    }
+
+    /** Returns whether more is retained than the replicas can hold, so that the messages that stay on them need a limit of their own. */
+    boolean exceedsDisks() {
+        return limitBytes > localLimitBytes;
+    }
 
     static long poolBytesFor(long limitBytes) {
         return Math.min(TopicLimits.RESERVE_BYTES_MAX, limitBytes / 10);

@@ -4,6 +4,7 @@ import io.argosy.broker.leader.history.Compactor;
 import io.argosy.broker.leader.retention.RetentionStatus.CompactionIssue;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -13,11 +14,14 @@ import java.util.TreeMap;
  * All that the {@link RetentionPlanner} knows. Immutable.
  *
  * @param archivedIndex the last entry in the backup; {@link Long#MAX_VALUE} without a backup
- * @param retainedFileBytes by file ID, the bytes that the retained messages take in the files that readers use
- * @param unrewritableFileIds the files that this replica lacks, or that a rewrite would not shrink
+ * @param retainedFileBytes by file ID, the bytes that the retained messages take in the files that readers use. Of the live offloaded
+ *     files, it has only those that this round examines
+ * @param unrewritableFileIds the unreadable files, and those that a rewrite would not shrink
+ * @param unreadableFileIds the local files that this replica lacks, and the offloaded ones that the store lacks
  * @param savedBytes the messages that feature levels below 21 have saved in the state store
  * @param storedLimitBytes the replicated limit; empty if the feature level has none
  * @param lastCut by topic ID, the fraction of its messages that the last cut deleted
+ * @param store whether jobs offload their files
  */
 record StorageSnapshot(
         RetentionCheck check,
@@ -28,9 +32,32 @@ record StorageSnapshot(
         long archivedIndex,
         Map<Long, Long> retainedFileBytes,
         Set<Long> unrewritableFileIds,
+        Set<Long> unreadableFileIds,
         long savedBytes,
         OptionalLong storedLimitBytes,
-        Map<Integer, Double> lastCut) {
+        Map<Integer, Double> lastCut,
+        Store store) {
+
+    enum Store {
+        /** Jobs write local files. */
+        UNUSED,
+        AVAILABLE,
+        UNAVAILABLE
+    }
+
+    /** Returns the files that this round examines, by ascending ID. */
+    List<HistoryFile> files() {
+        var files = new TreeMap<>(manifest.fileSet().localOrTransient());
+        retainedFileBytes.keySet().forEach(id -> files.computeIfAbsent(id, manifest.files()::get));
+        return List.copyOf(files.values());
+    }
+
+    /** Returns the size of a job that moves or converts messages. */
+    long jobBytes() {
+        return store == Store.UNUSED
+                ? HistoryPlanner.jobBytes(check.usableBytes())
+                : OffloadPlanner.jobBytes(check.usableBytes());
+    }
 
     /**
      * One measurement of all topics.
@@ -62,8 +89,8 @@ record StorageSnapshot(
 
     /** Returns the size of the deleted data in files that only a trim or the backup can release. */
     long bytesHeldForBackup() {
-        return manifest.files().values().stream()
-                .filter(file -> !isBackedUpOrInGap(file))
+        return manifest.fileSet().localOrTransient().values().stream()
+                .filter(file -> !file.isOffloaded() && !isBackedUpOrInGap(file))
                 .mapToLong(file -> file.name().sizeBytes() - retainedBytesOf(file))
                 .sum();
     }

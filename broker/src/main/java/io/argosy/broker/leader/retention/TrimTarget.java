@@ -58,4 +58,14 @@ record TrimTarget(long indexBySize, long deletableIndex, boolean waitsForBackup,
         return new TrimTarget(bySize, passesBackup ? bySize : archivedIndex, waits, Math.min(COPY_BYTES_MAX, (long)
                 (copyRatio * limitBytes)));
     }
+
+    /**
+     * Returns the target of a broker group that offloads. Its messages can leave the disk only through the store, so a trim gains nothing
+     * from passing the backup.
+     *
+     * @param offloadIndex the end of the segments that are due to be offloaded
+     */
+    TrimTarget withoutGap(long archivedIndex, long offloadIndex) {
+        return new TrimTarget(indexBySize, archivedIndex, waitsForBackup || offloadIndex > archivedIndex, copyBytesMax);
+    }
 }

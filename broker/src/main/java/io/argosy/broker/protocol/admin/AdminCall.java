@@ -5,9 +5,11 @@ import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftStatus;
@@ -78,12 +80,37 @@ final class AdminCall<A> {
         beforeResponse = action;
     }
 
+    /** Returns the executor of the admin threads, with this call's context. */
+    Executor executor() {
+        return executor;
+    }
+
+    /** Runs a step, and repeats it after the download of an offloaded file. A step must read all that it needs before it changes anything. */
+    void runWithDownloads(Runnable step) {
+        try {
+            step.run();
+        } catch (FileNotCachedException miss) {
+            Runnable whileWanted = () -> {
+                if (!Context.current().isCancelled()) {
+                    step.run();
+                }
+            };
+            var unused = DownloadRetry.run(whileWanted, executor).exceptionally(failure -> {
+                end(AdminResponses.temporaryFailure("cannot read old messages: "
+                        + AdminResponses.cause(failure).getMessage()));
+                return null;
+            });
+        }
+    }
+
     /** Continues on an admin thread. Ends the call if the step or the continuation fails. */
     <T> void after(CompletableFuture<T> step, Consumer<T> next) {
-        var unused = step.thenAcceptAsync(next, executor).exceptionally(failure -> {
-            end(AdminResponses.status(ADMIN_CODE_UNKNOWN_OUTCOME, "repeat the request: " + failure.getMessage()));
-            return null;
-        });
+        var unused = step.thenAcceptAsync(result -> runWithDownloads(() -> next.accept(result)), executor)
+                .exceptionally(failure -> {
+                    end(AdminResponses.status(
+                            ADMIN_CODE_UNKNOWN_OUTCOME, "repeat the request: " + failure.getMessage()));
+                    return null;
+                });
     }
 
     <Q, R> CompletableFuture<R> sendTo(String brokerGroup, MethodDescriptor<Q, R> rpc, Q request) {

@@ -451,7 +451,7 @@ final class AdminRpcTable {
             var field = ((Message) request).getDescriptorForType().findFieldByName("target_broker_group");
             String target = field == null ? "" : (String) ((Message) request).getField(field);
             if (target.isEmpty() || target.equals(dependencies.groupName())) {
-                call.runOnTargetReplica(() -> responses.accept(request, call));
+                call.runOnTargetReplica(() -> call.runWithDownloads(() -> responses.accept(request, call)));
             } else {
                 call.after(call.sendTo(target, method, request), call::respond);
             }

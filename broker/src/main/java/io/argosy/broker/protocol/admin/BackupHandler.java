@@ -5,6 +5,7 @@ import io.argosy.broker.leader.backup.BackupControl;
 import io.argosy.broker.leader.backup.StoreProbe;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -41,6 +42,15 @@ final class BackupHandler {
 
     /** Validates and proposes an operator's change to the backup, such as enabling it. Runs on the leader. */
     void changeBackup(ChangeBackupRequest request, AdminCall<ChangeBackupResponse> call) {
+        if (request.getAction() == ChangeBackupRequest.Action.OFFLOAD_ON
+                || request.getAction() == ChangeBackupRequest.Action.OFFLOAD_OFF) {
+            changeOffloading(request, call);
+            return;
+        }
+        if (request.getDryRun() || request.hasOffloadLimitBytes() || request.hasLocalLogBytes()) {
+            call.end(AdminResponses.invalid("a dry run, a limit and a local log apply only to a change of offloading"));
+            return;
+        }
         Optional<Action> known = actionOf(request);
         Duration window = Duration.ofMillis(request.getWindowMillis());
         if (known.isEmpty()) {
@@ -52,22 +62,53 @@ final class BackupHandler {
             call.end(AdminResponses.invalid("the backup window must be from 1m to 3650d"));
             return;
         }
-        var unused = archiver.control()
-                .applyChangeRequest(
-                        new BackupControl.Request(known.get(), window, request.getAcceptTwoPrimaries()),
-                        this::probeOtherReplicas)
-                .whenComplete((outcome, failure) -> {
-                    if (failure != null) {
-                        call.end(failureStatus(failure));
-                    } else if (outcome instanceof Outcome.Done<Optional<String>> done) {
-                        call.respond(ChangeBackupResponse.newBuilder()
-                                .setStatus(statusOf(done.result()))
-                                .setBackup(archiver.status())
-                                .build());
-                    } else {
-                        call.failOrForward(outcome);
-                    }
-                });
+        respondWith(
+                archiver.control()
+                        .applyChangeRequest(
+                                new BackupControl.Request(known.get(), window, request.getAcceptTwoPrimaries()),
+                                this::probeOtherReplicas),
+                call);
+    }
+
+    private void changeOffloading(ChangeBackupRequest request, AdminCall<ChangeBackupResponse> call) {
+        Offloading current = dependencies.state().history().manifest().offloading();
+        Offloading wanted = Offloading.OFF;
+        if (request.getAction() == ChangeBackupRequest.Action.OFFLOAD_ON) {
+            wanted = new Offloading(
+                    true,
+                    request.hasOffloadLimitBytes() ? request.getOffloadLimitBytes() : current.limitBytes(),
+                    request.hasLocalLogBytes() ? request.getLocalLogBytes() : current.localLogBytes());
+        }
+        if (wanted.limitBytes() < 0
+                || (wanted.localLogBytes() != 0 && wanted.localLogBytes() < Offloading.LOCAL_LOG_BYTES_MIN)) {
+            call.end(AdminResponses.invalid("the limit must be below 8EiB, and the local log at least 64KiB"));
+            return;
+        }
+        Optional<String> harm = wanted.equals(current)
+                ? Optional.empty()
+                : dependencies.leader().spaceMonitor().harmOf(wanted);
+        if (harm.isPresent()) {
+            call.end(AdminResponses.failedPrecondition(
+                    "cannot change the offloading of this broker group: " + harm.get()));
+            return;
+        }
+        respondWith(archiver.control().changeOffloading(wanted, request.getDryRun(), this::probeOtherReplicas), call);
+    }
+
+    private void respondWith(
+            CompletableFuture<Outcome<Optional<String>>> change, AdminCall<ChangeBackupResponse> call) {
+        var unused = change.whenComplete((outcome, failure) -> {
+            if (failure != null) {
+                call.end(failureStatus(failure));
+            } else if (outcome instanceof Outcome.Done<Optional<String>> done) {
+                call.respond(ChangeBackupResponse.newBuilder()
+                        .setStatus(statusOf(done.result()))
+                        .setBackup(archiver.status())
+                        .build());
+            } else {
+                call.failOrForward(outcome);
+            }
+        });
     }
 
     private static AdminStatus statusOf(Optional<String> problem) {

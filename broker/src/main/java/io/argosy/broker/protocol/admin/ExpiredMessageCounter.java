@@ -53,6 +53,13 @@ record ExpiredMessageCounter(ConsumerGroupTable groups, QueueIndex index, long n
     }
 
     private void addWaiting(QueueView queue, QueueProgress progress, int messagesMax, ExpiredCount.Builder count) {
+        // A status must not download files.
+        if (index.history()
+                .offloadedExtentAt(queue.topicId(), queue.queueId(), queue.baseOffset())
+                .isPresent()) {
+            count.setMoreWaiting(true);
+            return;
+        }
         long end = queue.endOffset();
         for (ConsecutiveMessageRange range :
                 index.locate(queue.topicId(), queue.queueId(), queue.baseOffset(), messagesMax)) {

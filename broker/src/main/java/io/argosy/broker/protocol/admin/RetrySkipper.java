@@ -148,20 +148,24 @@ final class RetrySkipper {
             return;
         }
         QueueMessageSource messages = dependencies.consumeService().inspector().queueMessages();
-        call.after(messages.read(queue.topicId(), queue.queueId(), from, PAGE_MESSAGES, PAGE_BYTES), page -> {
-            List<Long> offsets = page.stream()
-                    .filter(message -> !message.isLost()
-                            && !scan.progress.isAcked(message.offset())
-                            && skipped.contains(message.bytes()))
-                    .map(StoredMessage::offset)
-                    .toList();
-            long next =
-                    page.isEmpty() ? scan.endOffset : page.get(page.size() - 1).offset() + 1;
-            call.after(acknowledge(scan, offsets), more -> {
-                count += more;
-                skipDue(scan, next);
-            });
-        });
+        call.after(
+                messages.readWithDownloads(
+                        queue.topicId(), queue.queueId(), from, PAGE_MESSAGES, PAGE_BYTES, call.executor()),
+                page -> {
+                    List<Long> offsets = page.stream()
+                            .filter(message -> !message.isLost()
+                                    && !scan.progress.isAcked(message.offset())
+                                    && skipped.contains(message.bytes()))
+                            .map(StoredMessage::offset)
+                            .toList();
+                    long next = page.isEmpty()
+                            ? scan.endOffset
+                            : page.get(page.size() - 1).offset() + 1;
+                    call.after(acknowledge(scan, offsets), more -> {
+                        count += more;
+                        skipDue(scan, next);
+                    });
+                });
     }
 
     private CompletableFuture<Integer> acknowledge(QueueScan scan, List<Long> offsets) {

@@ -8,6 +8,7 @@ import io.argosy.broker.api.BatchReader.Cursor;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.ReadLimits;
 import io.argosy.broker.api.ReadReplicaApi;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.TrafficDirection;
@@ -27,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,7 +84,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean ended;
     private boolean inboundPaused;
     private boolean memoryCheckScheduled;
-    /** The number of requests that are delayed by a quota or by a pause of their consumer group. */
+    /** The number of requests that are delayed by a download, a quota or a pause of their consumer group. */
     private int throttledRequestCount;
 
     private final FetchMemoryAccount memory;
@@ -93,6 +95,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private final class Request {
         final FetchRequest fetch;
         final long waitUntilNanos;
+        final long downloadUntilNanos;
         Runnable cancelWait = () -> {};
 
         // Only the worker that serves the request accesses the following fields.
@@ -104,6 +107,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             this.fetch = fetch;
             long waitMillis = Math.min(Integer.toUnsignedLong(fetch.getWaitMillis()), WAIT_MILLIS_MAX);
             this.waitUntilNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
+            this.downloadUntilNanos =
+                    nowNanos + Math.max(waitUntilNanos - nowNanos, ReadLimits.DOWNLOAD_WAIT_MIN.toNanos());
         }
 
         boolean hasOutgoingQuota() {
@@ -401,10 +406,17 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private boolean serveLater(Request request, long delayNanos) {
+        return serveLater(request, delayNanos, new CompletableFuture<>());
+    }
+
+    /** Serves the request again after the delay, or when the future completes. */
+    private boolean serveLater(Request request, long delayNanos, CompletableFuture<Boolean> ready) {
         synchronized (this) {
             throttledRequestCount++;
         }
-        timers.schedule(delayNanos, () -> {
+        MonotonicScheduler.Handle timeout = timers.schedule(delayNanos, () -> ready.complete(false));
+        var unused = ready.thenRun(() -> {
+            timeout.cancel();
             synchronized (this) {
                 throttledRequestCount--;
                 if (ended) {
@@ -428,6 +440,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             return false;
         }
         long nextOffset = result.nextOffset();
+        long downloadWaitNanos = request.downloadUntilNanos - timers.nanoTime();
+        if (result.download().isPresent() && downloadWaitNanos > 0) {
+            return serveLater(request, downloadWaitNanos, result.download().get());
+        }
         if (result.error().isPresent()) {
             return sendEmpty(request, result.error().get(), nextOffset, result.bounds());
         }

@@ -135,7 +135,9 @@ public interface Command {
         /** Records which immovable topics another broker group hosts. */
         PEER_TOPICS(49),
         /** A step of a topic's import from RocketMQ, other than its messages. */
-        IMPORT(50);
+        IMPORT(50),
+        /** Sets whether new history files are stored only in the backup's store. */
+        OFFLOADING(51);
 
         private static final Kind[] VALUES = values();
 

@@ -312,7 +312,7 @@
  * <p>PEER_TOPICS ({@link io.argosy.broker.state.command.RecordPeerTopics}), from feature level 23 on, has the name of a broker group (text),
  * whether it hosts the topics (1), and their names (text each).
  *
- * <p>DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE and STORAGE_LIMIT are laid out in {@code io.argosy.broker.state.history}.
+ * <p>DELETE_BEFORE, ADD_FILE, COMMIT_FILES, DROP_FILE, STORAGE_LIMIT and OFFLOADING are laid out in {@code io.argosy.broker.state.history}.
  * PRODUCER_TRANSACTION and BRANCH are laid out in {@code io.argosy.broker.state.transaction}.
  * OFFSET_COPY is laid out in {@code io.argosy.broker.state.offsetcopy}.
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP, FORGET_TOPIC and

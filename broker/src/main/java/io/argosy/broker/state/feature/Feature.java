@@ -279,7 +279,9 @@ public enum Feature {
     /** The IMPORT command, and the imported forms of RELEASE and HOLD. */
     IMPORT(23, "migration from RocketMQ with messages and offsets"),
     /** The leases of share consumers, and of the messages that they reject. An older replica could not decode them. */
-    SHARE_GROUPS(23, "Kafka share groups");
+    SHARE_GROUPS(23, "Kafka share groups"),
+    /** The OFFLOADING command, and the history files that are only in the backup's store. */
+    OFFLOADING(23, "offloading old messages to the backup's store");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -6,10 +6,21 @@ import io.argosy.broker.state.command.CommandCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The command that stages a history file, so that the replicas download it. Its result is the {@link HistoryFileName}. */
+/** The command that stages a history file, so that the replicas download it unless it is offloaded. Its result is the {@link HistoryFileName}. */
 public record AddHistoryFile(
-        long timestampMillis, int sizeBytes, int checksum, int filterPosition, List<HistoryExtent> extents)
+        long timestampMillis,
+        int sizeBytes,
+        int checksum,
+        int filterPosition,
+        List<HistoryExtent> extents,
+        boolean offloaded)
         implements Command {
+
+    /** Creates the command for a local file. */
+    public AddHistoryFile(
+            long timestampMillis, int sizeBytes, int checksum, int filterPosition, List<HistoryExtent> extents) {
+        this(timestampMillis, sizeBytes, checksum, filterPosition, extents, false);
+    }
 
     @Override
     public Kind kind() {
@@ -18,12 +29,16 @@ public record AddHistoryFile(
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer out = CommandCodec.allocate(this, 16 + HistoryExtent.ENCODED_BYTES * extents.size())
+        ByteBuffer out = CommandCodec.allocate(
+                        this, 16 + HistoryExtent.ENCODED_BYTES * extents.size() + (offloaded ? 1 : 0))
                 .putInt(sizeBytes)
                 .putInt(checksum)
                 .putInt(filterPosition)
                 .putInt(extents.size());
         extents.forEach(extent -> extent.writeTo(out));
+        if (offloaded) {
+            out.put((byte) 1);
+        }
         return out.flip();
     }
 
@@ -36,6 +51,7 @@ public record AddHistoryFile(
                         in.getInt(),
                         in.getInt(),
                         in.getInt(),
-                        CommandCodec.getList(in, () -> HistoryExtent.readFrom(in))));
+                        CommandCodec.getList(in, () -> HistoryExtent.readFrom(in)),
+                        in.hasRemaining() && in.get() != 0));
     }
 }

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the replicated state records about one history file.
@@ -14,6 +15,7 @@ import java.util.TreeMap;
  * @param commitIndex the log index of the command that made the file live; 0 while it is staged
  * @param firstLogIndex the lowest log index of its messages
  * @param lastLogIndex the highest log index of its messages
+ * @param offloadedTimes null for a local file
  */
 public record HistoryFile(
         HistoryFileName name,
@@ -22,7 +24,17 @@ public record HistoryFile(
         int filterPosition,
         long firstLogIndex,
         long lastLogIndex,
-        List<TopicPart> topics) {
+        List<TopicPart> topics,
+        @Nullable StoreTimes offloadedTimes) {
+
+    /** The store times of the oldest and the newest message, which let a search pass an offloaded file without downloading it. */
+    public record StoreTimes(long firstMillis, long lastMillis) {
+        static StoreTimes of(List<HistoryExtent> extents) {
+            return new StoreTimes(
+                    extents.stream().mapToLong(HistoryExtent::firstMillis).min().orElse(0),
+                    extents.stream().mapToLong(HistoryExtent::lastMillis).max().orElse(0));
+        }
+    }
 
     /** The package documentation lists the transitions. The codes are stored. */
     public enum State {
@@ -66,11 +78,17 @@ public record HistoryFile(
                 command.filterPosition(),
                 extents.stream().mapToLong(HistoryExtent::firstLogIndex).min().orElse(0),
                 extents.stream().mapToLong(HistoryExtent::lastLogIndex).max().orElse(0),
-                List.copyOf(parts.values()));
+                List.copyOf(parts.values()),
+                command.offloaded() ? StoreTimes.of(extents) : null);
     }
 
     public long id() {
         return name.id();
+    }
+
+    /** Returns whether the file is in the backup's store instead of on the replicas. */
+    public boolean isOffloaded() {
+        return offloadedTimes != null;
     }
 
     /** Returns whether readers use the file's extents. */
@@ -79,11 +97,12 @@ public record HistoryFile(
     }
 
     HistoryFile with(State next, long nextCommitIndex) {
-        return new HistoryFile(name, next, nextCommitIndex, filterPosition, firstLogIndex, lastLogIndex, topics);
+        return new HistoryFile(
+                name, next, nextCommitIndex, filterPosition, firstLogIndex, lastLogIndex, topics, offloadedTimes);
     }
 
     byte[] encode() {
-        ByteBuffer out = ByteBuffer.allocate(49 + 20 * topics.size())
+        ByteBuffer out = ByteBuffer.allocate(49 + 20 * topics.size() + (offloadedTimes == null ? 0 : 16))
                 .putLong(name.id())
                 .putInt(name.sizeBytes())
                 .putInt(name.checksum())
@@ -94,6 +113,9 @@ public record HistoryFile(
                 .putLong(lastLogIndex)
                 .putInt(topics.size());
         topics.forEach(part -> out.putInt(part.topicId).putLong(part.fileBytes).putLong(part.logBytes));
+        if (offloadedTimes != null) {
+            out.putLong(offloadedTimes.firstMillis).putLong(offloadedTimes.lastMillis);
+        }
         return out.array();
     }
 
@@ -105,6 +127,7 @@ public record HistoryFile(
                 in.getInt(),
                 in.getLong(),
                 in.getLong(),
-                CommandCodec.getList(in, () -> new TopicPart(in.getInt(), in.getLong(), in.getLong())));
+                CommandCodec.getList(in, () -> new TopicPart(in.getInt(), in.getLong(), in.getLong())),
+                in.hasRemaining() ? new StoreTimes(in.getLong(), in.getLong()) : null);
     }
 }

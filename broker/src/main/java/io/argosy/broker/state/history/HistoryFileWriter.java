@@ -10,6 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one history file. Each queue's messages must be added together and in offset order. Not thread-safe. */
@@ -64,6 +66,7 @@ public final class HistoryFileWriter {
     private record Page(Run run, int dataBytes, ByteBuffer bytes) {}
 
     private final HistoryDirectory.Draft draft;
+    private final NavigableSet<Long> boundaries;
     private final List<Page> pages = new ArrayList<>();
     private int pagesBytes;
     private long[] searchHashes = new long[1024];
@@ -74,7 +77,9 @@ public final class HistoryFileWriter {
     private final ByteBuffer rowTable = ByteBuffer.allocate(HistoryPage.ROWS_MAX * HistoryPage.ROW_BYTES);
     private final ByteArrayOutputStream encodedRanges = new ByteArrayOutputStream();
 
-    public HistoryFileWriter(HistoryDirectory.Draft draft) throws IOException {
+    /** @param boundaries log indexes at which each extent ends, so that a search for one of them opens no file */
+    public HistoryFileWriter(HistoryDirectory.Draft draft, NavigableSet<Long> boundaries) throws IOException {
+        this.boundaries = boundaries;
         this.draft = draft;
         draft.append(ByteBuffer.allocate(Long.BYTES).putLong(0, HEADER));
     }
@@ -94,6 +99,7 @@ public final class HistoryFileWriter {
                 || current.topicId != topicId
                 || current.queueId != queueId
                 || current.last().baseOffset() + current.last().count() != range.baseOffset()
+                || !Objects.equals(boundaries.floor(current.last().logIndex()), boundaries.floor(range.logIndex()))
                 || !rowTable.hasRemaining()
                 || encodedRanges.size() >= PAGE_BYTES_MAX) {
             endExtent();
@@ -130,7 +136,7 @@ public final class HistoryFileWriter {
     }
 
     /** Writes the index and the filter, and returns the command that stages the file. */
-    public AddHistoryFile finish(long timestampMillis) throws IOException {
+    public AddHistoryFile finish(long timestampMillis, boolean offloaded) throws IOException {
         endExtent();
         ByteBuffer filter = BloomFilter.of(searchHashes, searchHashCount);
         if (searchHashCount == SEARCH_HASHES_MAX
@@ -164,6 +170,7 @@ public final class HistoryFileWriter {
         int filterPosition = draft.sizeBytes();
         draft.append(filter);
         draft.append(ByteBuffer.allocate(Integer.BYTES).putInt(0, LogEntry.crcOf(filter)));
-        return new AddHistoryFile(timestampMillis, draft.sizeBytes(), draft.checksum(), filterPosition, extents);
+        return new AddHistoryFile(
+                timestampMillis, draft.sizeBytes(), draft.checksum(), filterPosition, extents, offloaded);
     }
 }

@@ -17,7 +17,8 @@ import java.util.function.Function;
 
 /**
  * Reads history files, and verifies the checksum of every part. Thread-safe. Methods block on the disk, and throw {@link
- * CorruptEntryException} if this replica lacks the file or its copy is corrupt.
+ * CorruptEntryException} if this replica lacks the file or its copy is corrupt. For an offloaded file, that is normally a
+ * {@link FileNotCachedException}.
  */
 public final class HistoryReader {
 
@@ -31,9 +32,34 @@ public final class HistoryReader {
     private final LogIndexLruCache<CachedPage> pages =
             new LogIndexLruCache<>(PAGE_CACHE_BYTES, cached -> cached.page.sizeBytes() + CACHE_OVERHEAD_BYTES);
 
+    private volatile OffloadedFileCache cache = OffloadedFileCache.NONE;
+
     public HistoryReader(HistoryTable table, HistoryDirectory directory) {
         this.table = table;
         this.directory = directory;
+    }
+
+    public void setCache(OffloadedFileCache cache) {
+        this.cache = cache;
+    }
+
+    private <T> T withDirectoryOf(HistoryFile file, int topicId, Function<HistoryDirectory, T> read) {
+        return file.isOffloaded() ? cache.read(file, topicId, read) : read.apply(directory);
+    }
+
+    private ByteBuffer readPart(Located located, int position, int length) {
+        return withDirectoryOf(
+                located.file(),
+                located.extent().topicId(),
+                files -> files.read(located.file().name(), position, length));
+    }
+
+    /** A reader that passes the start of an extent reads in sequence. A lookup of one message rarely hits that row. */
+    private void readAheadAfter(Located located, RowStart start) {
+        int topicId = located.extent().topicId();
+        if (start.row == 0 && located.file().isOffloaded()) {
+            table.fileAfter(located).filter(HistoryFile::isOffloaded).ifPresent(next -> cache.readAhead(next, topicId));
+        }
     }
 
     /** Returns the extent's ranges, encoded as a row of the queue index. The file must not be lost. */
@@ -44,7 +70,10 @@ public final class HistoryReader {
     /** Returns the Bloom filter of a live file. */
     public ByteBuffer filter(HistoryFile file) {
         int length = file.name().sizeBytes() - file.filterPosition() - Integer.BYTES;
-        ByteBuffer bytes = directory.read(file.name(), file.filterPosition(), length + Integer.BYTES);
+        ByteBuffer bytes = withDirectoryOf(
+                file,
+                file.topics().get(0).topicId(),
+                files -> files.read(file.name(), file.filterPosition(), length + Integer.BYTES));
         return verified(file, bytes.slice(0, length), bytes.getInt(length));
     }
 
@@ -97,7 +126,8 @@ public final class HistoryReader {
             length += page.length(end);
             endOffset += page.offsetCount(end);
         }
-        ByteBuffer data = directory.read(located.file().name(), start.position, length);
+        ByteBuffer data = readPart(located, start.position, length);
+        readAheadAfter(located, start);
         List<MessageRow> rows = new ArrayList<>(end - first);
         for (int row = first, at = 0; row < end; at += page.length(row++)) {
             ByteBuffer bytes = data.slice(at, page.length(row));
@@ -147,8 +177,17 @@ public final class HistoryReader {
         if (page.firstOrdinal(start.row) != 0) {
             return Optional.empty();
         }
-        return directory.verifyPart(
-                located.file().name(), start.position, page.length(start.row), page.checksum(start.row), scratch);
+        Optional<VerifiedBytes> verified = withDirectoryOf(
+                located.file(),
+                located.extent().topicId(),
+                files -> files.verifyPart(
+                        located.file().name(),
+                        start.position,
+                        page.length(start.row),
+                        page.checksum(start.row),
+                        scratch));
+        readAheadAfter(located, start);
+        return verified;
     }
 
     private HistoryPage page(Located located) {
@@ -159,7 +198,7 @@ public final class HistoryReader {
                 .filter(cached -> cached.file.equals(name))
                 .map(CachedPage::page)
                 .orElseGet(() -> {
-                    ByteBuffer bytes = directory.read(name, extent.pagePosition(), extent.pageBytes());
+                    ByteBuffer bytes = readPart(located, extent.pagePosition(), extent.pageBytes());
                     HistoryPage page = new HistoryPage(verified(located.file(), bytes, extent.pageChecksum()));
                     pages.put(key, new CachedPage(name, page));
                     return page;
@@ -168,7 +207,9 @@ public final class HistoryReader {
 
     private ByteBuffer verified(HistoryFile file, ByteBuffer bytes, int checksum) {
         if (LogEntry.crcOf(bytes) != checksum) {
-            throw directory.markCorrupt(file.name(), "a part has a wrong checksum");
+            return withDirectoryOf(file, file.topics().get(0).topicId(), files -> {
+                throw files.markCorrupt(file.name(), "a part has a wrong checksum");
+            });
         }
         return bytes;
     }

@@ -12,14 +12,11 @@ import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -59,10 +56,9 @@ public final class HistoryTable implements CommandApplier {
         storageLimitBytes = store.get(KeyRange.STORAGE_LIMIT)
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(0L);
-        NavigableMap<Long, HistoryFile> files = new TreeMap<>();
+        HistoryFileSet[] files = {HistoryFileSet.EMPTY};
         store.scan(KeyRange.HISTORY_FILES, (key, value) -> {
-            HistoryFile file = HistoryFile.decode(ByteBuffer.wrap(value));
-            files.put(file.id(), file);
+            files[0] = files[0].with(HistoryFile.decode(ByteBuffer.wrap(value)));
             return true;
         });
         Map<Integer, CompactionProgress> compactions = new HashMap<>();
@@ -72,8 +68,10 @@ public final class HistoryTable implements CommandApplier {
             return true;
         });
         ByteBuffer row = ByteBuffer.wrap(store.get(KeyRange.HISTORY_MANIFEST).orElseGet(() -> new byte[16]));
-        return new HistoryManifest(
-                row.getLong(), row.getLong(), Collections.unmodifiableNavigableMap(files), Map.copyOf(compactions));
+        Offloading offloading = store.get(KeyRange.OFFLOADING)
+                .map(value -> Offloading.readFrom(ByteBuffer.wrap(value)))
+                .orElse(Offloading.OFF);
+        return new HistoryManifest(row.getLong(), row.getLong(), files[0], Map.copyOf(compactions), offloading);
     }
 
     /** Sets the listener that gets a topic's previous progress while the end of a pass is applied. */
@@ -106,6 +104,28 @@ public final class HistoryTable implements CommandApplier {
     /** Returns the live extent that holds the offset, or else the queue's next one. */
     public Optional<Located> extentAtOrAfter(int topicId, int queueId, long offset) {
         return findFirst(topicId, queueId, offset, store::scan);
+    }
+
+    /** Returns the live extent that holds the offset, if its file is offloaded. */
+    public Optional<HistoryExtent> offloadedExtentAt(int topicId, int queueId, long offset) {
+        if (!visible.fileSet().hasOffloaded(topicId)) {
+            return Optional.empty();
+        }
+        return extentAtOrAfter(topicId, queueId, offset)
+                .filter(located -> located.file.isOffloaded() && located.extent.firstOffset() <= offset)
+                .map(Located::extent);
+    }
+
+    /** Returns the file that a reader of the queue needs after the extent's file. */
+    Optional<HistoryFile> fileAfter(Located current) {
+        HistoryExtent extent = current.extent;
+        List<HistoryFile> found = new ArrayList<>(1);
+        store.scan(
+                Family.HISTORY,
+                extentKey(extent.topicId(), extent.queueId(), extent.endOffset() + 1, 0),
+                extentKey(extent.topicId(), extent.queueId() + 1, 0, 0),
+                liveExtents(visible, next -> next.file.id() == current.file.id() || !found.add(next.file)));
+        return found.stream().findFirst();
     }
 
     /** Returns the live extent that holds the offset, and the queue's later ones. */
@@ -199,7 +219,7 @@ public final class HistoryTable implements CommandApplier {
 
     @Override
     public Set<Kind> kinds() {
-        return Set.of(Kind.ADD_FILE, Kind.COMMIT_FILES, Kind.DROP_FILE, Kind.STORAGE_LIMIT);
+        return Set.of(Kind.ADD_FILE, Kind.COMMIT_FILES, Kind.DROP_FILE, Kind.STORAGE_LIMIT, Kind.OFFLOADING);
     }
 
     @Override
@@ -212,12 +232,26 @@ public final class HistoryTable implements CommandApplier {
                     ByteBuffer.allocate(8).putLong(storageLimitBytes).array());
             return NO_RESULT;
         }
+        if (kind == Kind.OFFLOADING) {
+            setOffloading(SetOffloading.decode(payload).offloading());
+            return NO_RESULT;
+        }
         if (kind == Kind.ADD_FILE) {
             return add(entry.index(), AddHistoryFile.decode(payload));
         }
         return kind == Kind.COMMIT_FILES
                 ? commit(entry.index(), CommitHistoryFiles.decode(payload))
                 : drop(entry.index(), DropHistoryFile.decode(payload));
+    }
+
+    private void setOffloading(Offloading offloading) {
+        writes.put(
+                KeyRange.OFFLOADING.start(),
+                offloading
+                        .writeTo(ByteBuffer.allocate(Offloading.ENCODED_BYTES))
+                        .array());
+        applied = new HistoryManifest(
+                applied.movedIndex(), applied.lastCommandIndex(), applied.fileSet(), applied.compactions(), offloading);
     }
 
     private HistoryFileName add(long index, AddHistoryFile command) {
@@ -229,7 +263,7 @@ public final class HistoryTable implements CommandApplier {
                             .array());
         }
         HistoryFile file = HistoryFile.staged(index, command);
-        update(index, applied.movedIndex(), files -> put(files, file));
+        update(index, applied.movedIndex(), put(applied.fileSet(), file));
         return file.name();
     }
 
@@ -238,10 +272,14 @@ public final class HistoryTable implements CommandApplier {
         List<HistoryFile> retired = applied.filesIn(State.LIVE, command.retiredIds());
         boolean isCurrent = applied.accepts(command, trimIndex.getAsLong());
         if (isCurrent) {
-            update(index, command.movedIndex(), files -> {
-                staged.forEach(file -> put(files, file.with(State.LIVE, index)));
-                retired.forEach(file -> put(files, file.with(State.RETIRED, file.commitIndex())));
-            });
+            HistoryFileSet files = applied.fileSet();
+            for (HistoryFile file : staged) {
+                files = put(files, file.with(State.LIVE, index));
+            }
+            for (HistoryFile file : retired) {
+                files = put(files, file.with(State.RETIRED, file.commitIndex()));
+            }
+            update(index, command.movedIndex(), files);
             command.compaction()
                     .filter(progress -> topicExists.test(progress.topicId()))
                     .ifPresent(progress -> {
@@ -269,8 +307,12 @@ public final class HistoryTable implements CommandApplier {
     private void updateCompactions(Consumer<Map<Integer, CompactionProgress>> change) {
         Map<Integer, CompactionProgress> all = new HashMap<>(applied.compactions());
         change.accept(all);
-        applied =
-                new HistoryManifest(applied.movedIndex(), applied.lastCommandIndex(), applied.files(), Map.copyOf(all));
+        applied = new HistoryManifest(
+                applied.movedIndex(),
+                applied.lastCommandIndex(),
+                applied.fileSet(),
+                Map.copyOf(all),
+                applied.offloading());
     }
 
     private boolean drop(long index, DropHistoryFile command) {
@@ -279,7 +321,7 @@ public final class HistoryTable implements CommandApplier {
             return false;
         }
         if (command.lost() && file.hasLiveExtents()) {
-            update(index, applied.movedIndex(), files -> put(files, file.with(State.LOST, file.commitIndex())));
+            update(index, applied.movedIndex(), put(applied.fileSet(), file.with(State.LOST, file.commitIndex())));
             return true;
         }
         List<HistoryExtent> extents = extentsOf(file.id());
@@ -289,7 +331,7 @@ public final class HistoryTable implements CommandApplier {
         extents.forEach(extent -> writes.delete(extentKey(extent, file.id())));
         writes.delete(key(KeyRange.HISTORY_COMMANDS, file.id()));
         writes.delete(key(KeyRange.HISTORY_FILES, file.id()));
-        update(index, applied.movedIndex(), files -> files.remove(file.id()));
+        update(index, applied.movedIndex(), applied.fileSet().without(file.id()));
         return true;
     }
 
@@ -298,16 +340,13 @@ public final class HistoryTable implements CommandApplier {
                 && extent.endOffset() > startOffsets.get(extent.topicId(), extent.queueId());
     }
 
-    private void put(Map<Long, HistoryFile> files, HistoryFile file) {
-        files.put(file.id(), file);
+    private HistoryFileSet put(HistoryFileSet files, HistoryFile file) {
         writes.put(key(KeyRange.HISTORY_FILES, file.id()), file.encode());
+        return files.with(file);
     }
 
-    private void update(long index, long movedIndex, Consumer<Map<Long, HistoryFile>> change) {
-        NavigableMap<Long, HistoryFile> files = new TreeMap<>(applied.files());
-        change.accept(files);
-        applied = new HistoryManifest(
-                movedIndex, index, Collections.unmodifiableNavigableMap(files), applied.compactions());
+    private void update(long index, long movedIndex, HistoryFileSet files) {
+        applied = new HistoryManifest(movedIndex, index, files, applied.compactions(), applied.offloading());
         writes.put(
                 KeyRange.HISTORY_MANIFEST.start(),
                 ByteBuffer.allocate(16).putLong(movedIndex).putLong(index).array());

@@ -23,6 +23,7 @@ public final class LocalHistory implements SharedFiles {
 
     private final HistoryTable table;
     private final HistoryDirectory directory;
+    private final MissingObjects missingObjects;
     private volatile Completeness completeness = new Completeness(-1, -1, false);
 
     private volatile Optional<ByteBuffer> capacityReport = Optional.empty();
@@ -30,21 +31,31 @@ public final class LocalHistory implements SharedFiles {
     public LocalHistory(HistoryTable table, HistoryDirectory directory) {
         this.table = table;
         this.directory = directory;
+        this.missingObjects = new MissingObjects(table);
     }
 
     public HistoryDirectory directory() {
         return directory;
     }
 
+    public MissingObjects missingObjects() {
+        return missingObjects;
+    }
+
     public void setCapacityReport(ByteBuffer report) {
         capacityReport = Optional.of(report);
     }
 
-    /** Returns the files in a state that this replica lacks or has found corrupt, by ascending ID. Does not block. */
+    /** Returns the local files in a state that this replica lacks or has found corrupt, by ascending ID. Does not block. */
     public List<HistoryFile> missingFiles(HistoryFile.State state) {
-        return table.manifest().filesIn(state).stream()
+        return table.manifest().localFilesIn(state).stream()
                 .filter(file -> !directory.hasIntact(file.name()))
                 .toList();
+    }
+
+    /** Returns false if a local file is not intact here, or if the store lacks an offloaded one. Does not block. */
+    public boolean isReadable(HistoryFile file) {
+        return file.isOffloaded() ? missingObjects.causeOf(file.name()).isEmpty() : directory.hasIntact(file.name());
     }
 
     @Override
@@ -94,7 +105,7 @@ public final class LocalHistory implements SharedFiles {
                         .orElseThrow()
                         .id()
                 : 0;
-        return table.manifest().files().tailMap(afterId, false).values().stream()
+        return table.manifest().fileSet().localOrTransient().tailMap(afterId, false).values().stream()
                 .filter(file -> file.state() == HistoryFile.State.LIVE)
                 .findFirst()
                 .map(file -> {

@@ -16,6 +16,9 @@
  * any      (none)   DROP_FILE     a live or lost file must have no retained message
  * </pre>
  *
+ * <p>An <i>offloaded</i> file (docs/adr/0150) is in the backup's store instead of on the replicas, and local copies are only a cache.
+ * A file is offloaded or local for its whole life. Its commit requires that the store has it, and that offloading is still on.
+ *
  * <p>Numbers are big endian, with sizes in bytes. A file has these parts:
  *
  * <pre>
@@ -42,11 +45,13 @@
  * DELETE_BEFORE  count (4); each: topic ID (4), queue ID (4), offset (8). Then the code of the cause (1), unless it is 0
  *                and no lists follow. From feature level 23 on, unless both are empty: the count of the gaps (4); each: topic ID (4),
  *                queue ID (4), first offset (8), end offset (8); then the count (4) and the IDs (4) of the topics with readers in peers
- * ADD_FILE       size (4), CRC-32C (4), position of the filter (4), extents (4); each: the fields of HistoryExtent in order
+ * ADD_FILE       size (4), CRC-32C (4), position of the filter (4), extents (4); each: the fields of HistoryExtent in order.
+ *                Then 1 (1) if the file is offloaded
  * COMMIT_FILES   expected trim index (8), expected moved index (8), new moved index (8); staged and retired files, each as a
  *                count (4) and IDs (8); if the job compacts, the fields of CompactionProgress in order
  * DROP_FILE      ID (8), 1 if the file is lost (1)
  * STORAGE_LIMIT  bytes (8), which are stored under the key "l"
+ * OFFLOADING     1 if it is on (1), limit (8), local log (8), which are stored under the key "o"
  * </pre>
  *
  * <p>The rows of the column family {@code HISTORY}:

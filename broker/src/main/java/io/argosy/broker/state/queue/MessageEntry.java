@@ -136,6 +136,7 @@ public final class MessageEntry {
                     COMMIT_FILES,
                     DROP_FILE,
                     STORAGE_LIMIT,
+                    OFFLOADING,
                     PRODUCER_TRANSACTION,
                     BRANCH,
                     STORE_MEMBERS -> List.of();

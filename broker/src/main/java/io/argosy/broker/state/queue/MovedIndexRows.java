@@ -45,13 +45,38 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
     Optional<MessagePosition> estimatePosition(int topicId, int queueId, long offset) {
         return table.extentAtOrAfter(topicId, queueId, offset)
                 .map(Located::extent)
-                .map(extent -> new MessagePosition(
-                        Math.max(offset, extent.firstOffset()),
-                        extent.firstOffset(),
-                        extent.firstLogIndex(),
-                        extent.firstMillis(),
-                        extent.queueBytesBefore() + (long) (extent.fractionBelow(offset) * extent.logBytes()),
-                        extent.logBytes() > 0));
+                .map(extent -> estimatePosition(extent, offset));
+    }
+
+    private static MessagePosition estimatePosition(HistoryExtent extent, long offset) {
+        boolean isLast = offset == extent.endOffset() - 1;
+        return new MessagePosition(
+                Math.max(offset, extent.firstOffset()),
+                extent.firstOffset(),
+                isLast ? extent.lastLogIndex() : extent.firstLogIndex(),
+                isLast ? extent.lastMillis() : extent.firstMillis(),
+                extent.queueBytesBefore() + (long) (extent.fractionBelow(offset) * extent.logBytes()),
+                extent.logBytes() > 0);
+    }
+
+    boolean isOffloaded(int topicId, int queueId, long offset) {
+        return table.offloadedExtentAt(topicId, queueId, offset).isPresent();
+    }
+
+    /** Returns whether the offset is in an offloaded extent whose first message passes a monotonic predicate. Opens no file. */
+    boolean isInOffloadedExtentThatPasses(
+            int topicId, int queueId, long offset, Predicate<ConsecutiveMessageRange> passes) {
+        return table.offloadedExtentAt(topicId, queueId, offset)
+                .map(MovedIndexRows::firstMessageOf)
+                .filter(passes)
+                .isPresent();
+    }
+
+    /** The size and the record time are lower bounds. */
+    private static ConsecutiveMessageRange firstMessageOf(HistoryExtent extent) {
+        byte[] range =
+                encode(extent.firstLogIndex(), extent.firstMillis(), 1, extent.queueBytesBefore(), Long.MIN_VALUE);
+        return ConsecutiveMessageRange.decode(extent.firstOffset(), 0, range);
     }
 
     /** Narrows a search with a monotonic predicate to one extent, or to the offsets in the log. Opens no file. */
@@ -76,7 +101,7 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
     }
 
     private static ConsecutiveMessageRange lastMessageOf(HistoryExtent extent) {
-        byte[] range = encode(extent, extent.lastLogIndex(), extent.lastMillis(), 1, extent.queueBytesAtEnd());
+        byte[] range = encodeAtEndOf(extent, 1);
         return ConsecutiveMessageRange.decode(extent.endOffset() - 1, 0, range);
     }
 
@@ -85,17 +110,26 @@ record MovedIndexRows(HistoryTable table, HistoryReader files) {
         ByteArrayOutputStream ranges = new ByteArrayOutputStream();
         for (long left = extent.endOffset() - extent.firstOffset(); left > 0; left -= LOST_RANGE_MESSAGES_MAX) {
             int count = (int) Math.min(left, LOST_RANGE_MESSAGES_MAX);
-            byte[] range = encode(extent, extent.lastLogIndex(), extent.lastMillis(), count, extent.queueBytesAtEnd());
+            byte[] range = encodeAtEndOf(extent, count);
             ranges.writeBytes(ConsecutiveMessageRange.withTransaction(range, ConsecutiveMessageRange.ALWAYS_ABORTED));
         }
         return ranges.toByteArray();
     }
 
-    private static byte[] encode(HistoryExtent extent, long logIndex, long millis, int count, long bytesBefore) {
+    private static byte[] encodeAtEndOf(HistoryExtent extent, int count) {
+        return encode(
+                extent.lastLogIndex(),
+                extent.lastMillis(),
+                count,
+                extent.queueBytesAtEnd(),
+                extent.highestRecordMillis());
+    }
+
+    private static byte[] encode(long logIndex, long millis, int count, long bytesBefore, long highestRecordMillis) {
         return ConsecutiveMessageRange.withRecordTimes(
                 ConsecutiveMessageRange.encode(
                         logIndex, 0, count, millis, TagHashes.NONE, TagHashes.NONE, 0, bytesBefore),
                 ConsecutiveMessageRange.NO_BATCH_TIME,
-                extent.highestRecordMillis());
+                highestRecordMillis);
     }
 }

@@ -7,7 +7,6 @@ import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.history.CompactionProgress;
 import io.argosy.broker.state.history.DeleteBefore;
-import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.broker.state.history.HistoryReader;
 import io.argosy.broker.state.history.HistoryTable;
@@ -224,6 +223,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return history.manifest().movedIndexOf(topicId);
     }
 
+    /** Returns whether some of the topic's messages may be only in the backup's store. Does not block. */
+    public boolean hasOffloaded(int topicId) {
+        return history.manifest().fileSet().hasOffloaded(topicId);
+    }
+
     /** Returns whether compaction or a full storage may have removed messages between the topic's offsets. Does not block. */
     public boolean hasGaps(int topicId) {
         return movedRows.hasGaps(topicId);
@@ -294,9 +298,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         locator.visitRemainingRanges(topicId, queueId, ranges);
     }
 
-    /** Returns the first offset of the retained range that holds a position within {@link #cumulativeQueueBytes}. */
+    /** Returns the first offset of the retained range that holds a position within {@link #cumulativeQueueBytes}, or of its offloaded extent. */
     public long offsetAtBytes(int topicId, int queueId, long bytes) {
-        return reader.binarySearchOffset(
+        return reader.searchWithoutDownloads(
                 topicId,
                 queueId,
                 minOffset(topicId, queueId),
@@ -464,7 +468,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /**
      * Returns the first retained message at or after the offset; empty if there is none. Only its offset is exact if its history file
-     * is unreadable.
+     * is offloaded or unreadable.
      */
     public Optional<MessagePosition> firstMessageAtOrAfter(int topicId, int queueId, long offset) {
         long min = minOffset(topicId, queueId);
@@ -573,10 +577,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** A job that writes no file passes only deleted messages, whose deletion has started a cleanup. */
     private void cleanAfterMove() {
         HistoryManifest manifest = history.manifest();
-        long commitIndex = manifest.files().values().stream()
-                .mapToLong(HistoryFile::commitIndex)
-                .max()
-                .orElse(0);
+        long commitIndex = manifest.newestCommitIndex();
         if (manifest.movedIndex() > 0
                 && (commitIndex > cleanedCommitIndex || !manifest.compactions().equals(cleanedCompactions))) {
             cleanedCommitIndex = commitIndex;

@@ -34,8 +34,11 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
         return lastRowBelow(topicId, queueId, offset).map(row -> row.lastRangeBelow(offset));
     }
 
-    /** Reads the position of the message at the offset, or estimates it if its file is unreadable; empty if it has no row. */
+    /** Reads the position of the message at the offset, or estimates it if its file is offloaded or unreadable; empty if it has no row. */
     Optional<MessagePosition> readPosition(int topicId, int queueId, long offset) {
+        if (moved.isOffloaded(topicId, queueId, offset)) {
+            return moved.estimatePosition(topicId, queueId, offset);
+        }
         try {
             return lastRowBelow(topicId, queueId, offset + 1)
                     .flatMap(row -> row.firstMatching(offset, offset + 1, range -> true));
@@ -67,6 +70,24 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
      */
     long binarySearchOffset(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
         OffsetInterval narrowed = moved.narrow(topicId, queueId, low, high, passes);
+        if (moved.isInOffloadedExtentThatPasses(topicId, queueId, narrowed.from(), passes)) {
+            return narrowed.from();
+        }
+        return searchRows(topicId, queueId, narrowed, high, passes);
+    }
+
+    /** Like {@link #binarySearchOffset}, but rounds down to the start of an offloaded extent, or to {@code low} within one. */
+    long searchWithoutDownloads(
+            int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
+        OffsetInterval narrowed = moved.narrow(topicId, queueId, low, high, passes);
+        if (moved.isOffloaded(topicId, queueId, narrowed.from())) {
+            return narrowed.from();
+        }
+        return searchRows(topicId, queueId, narrowed, high, passes);
+    }
+
+    private long searchRows(
+            int topicId, int queueId, OffsetInterval narrowed, long high, Predicate<ConsecutiveMessageRange> passes) {
         long from = narrowed.from();
         long to = narrowed.to();
         while (from < to) {
@@ -79,6 +100,9 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer, MovedInd
             } else {
                 from = located.get().endOffset();
             }
+        }
+        if (from >= high) {
+            return high;
         }
         long found = from;
         return rangeAtOrAfter(topicId, queueId, found)

@@ -35,7 +35,7 @@ public final class TopicIndexScanner {
 
     /**
      * Returns the offset of the first retained range that passes a monotonic test, or else the queue's end offset. The result is
-     * meant to become the start offset, so its position is cached.
+     * meant to become the start offset, so its position is cached. An offloaded extent is retained as a whole.
      */
     public long firstOffsetMatching(int queueId, Predicate<ConsecutiveMessageRange> passes) {
         long from = index.minOffset(topicId, queueId);
@@ -51,7 +51,7 @@ public final class TopicIndexScanner {
             }
             from = Math.max(from, row.lastRangeBelow(Long.MAX_VALUE).endOffset());
         }
-        return from >= end ? end : reader.binarySearchOffset(topicId, queueId, from, end, passes);
+        return from >= end ? end : reader.searchWithoutDownloads(topicId, queueId, from, end, passes);
     }
 
     /**

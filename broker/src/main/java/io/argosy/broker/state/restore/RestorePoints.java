@@ -10,7 +10,10 @@ import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -62,6 +65,10 @@ public final class RestorePoints {
     /** Like {@link #epoch}, but ignores a replacement, which other broker groups recognize by its UUID. */
     public int epochOfLastRestore() {
         return isEmpty() ? Math.min(epoch(), FIRST_EPOCH) : epoch();
+    }
+
+    public NavigableSet<Long> logIndexes() {
+        return points.stream().map(Point::logIndex).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the log index of the first point after the given time; empty if there is none. */

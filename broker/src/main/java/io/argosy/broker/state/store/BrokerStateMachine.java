@@ -48,6 +48,7 @@ public final class BrokerStateMachine implements StateMachine {
                     Command.Kind.COMMIT_FILES,
                     Command.Kind.DROP_FILE,
                     Command.Kind.STORAGE_LIMIT,
+                    Command.Kind.OFFLOADING,
                     // A deletion can wait for the backup, and for the end of a transaction.
                     Command.Kind.BACKUP_PROGRESS,
                     Command.Kind.CONFIGURE_BACKUP,

@@ -100,6 +100,7 @@ public enum KeyRange {
     HISTORY_EXTENTS(Family.HISTORY, prefix("e"), 21, "HistoryTable"),
     HISTORY_FILES(Family.HISTORY, prefix("f"), 21, "HistoryTable"),
     STORAGE_LIMIT(Family.HISTORY, key("l"), 22, "HistoryTable"),
+    OFFLOADING(Family.HISTORY, key("o"), 23, "HistoryTable"),
     HISTORY_MANIFEST(Family.HISTORY, key("m"), 21, "HistoryTable");
 
     /** The keys in [start, end). All of them begin with {@code start}, which can be empty. */

@@ -4,6 +4,7 @@ import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.history.FileNotCachedException;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -87,6 +88,11 @@ abstract class SubscriptionFixture
     @Override
     public long nowMillis() {
         throw new AssertionError("no message expires");
+    }
+
+    @Override
+    public void awaitDownload(int queueId, FileNotCachedException miss) {
+        throw new AssertionError("no message is offloaded");
     }
 
     @Override

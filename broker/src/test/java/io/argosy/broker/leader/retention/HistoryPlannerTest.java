@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.history.HistoryManifest;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.raft.SegmentSummary;
 import java.util.HashSet;
 import java.util.Map;
@@ -38,14 +39,16 @@ class HistoryPlannerTest extends HistoryFixture {
                 new StorageSnapshot.Topics(policy, Map.of(), false, SpaceShortage.of(policy, Map.of(), false, 0)),
                 new LogSegments(leader.messageLog.segments()),
                 new HistoryManifest(
-                        movedIndex, 0, leader.state.history().manifest().files(), Map.of()),
+                        movedIndex, 0, leader.state.history().manifest().fileSet(), Map.of(), Offloading.OFF),
                 movedIndex,
                 Long.MAX_VALUE,
                 retainedFileBytes,
                 Set.of(),
+                Set.of(),
                 0,
                 OptionalLong.empty(),
-                Map.of());
+                Map.of(),
+                StorageSnapshot.Store.UNUSED);
     }
 
     private long plannedIndex(double usedRatio, long indexBySize) {

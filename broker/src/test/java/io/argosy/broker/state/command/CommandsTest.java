@@ -11,6 +11,8 @@ import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.Offloading;
+import io.argosy.broker.state.history.SetOffloading;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -112,6 +114,17 @@ class CommandsTest {
         assertThat(MarkRestored.decode(takeOver.encode())).isEqualTo(takeOver);
         MarkRestored recovery = new MarkRestored(1, 2, Optional.empty(), /* forcedRecovery= */ true);
         assertThat(MarkRestored.decode(recovery.encode())).isEqualTo(recovery);
+    }
+
+    @Test
+    void offloadingEncodingIsStable() {
+        var set = new SetOffloading(1, new Offloading(true, 2, 3));
+        var add = new AddHistoryFile(1, 2, 3, 4, List.of(), true);
+
+        assertThat(hex(set.encode())).isEqualTo("3301" + hexOfLongs(1) + "01" + hexOfLongs(2, 3));
+        assertThat(hex(add.encode())).isEqualTo("2901" + hexOfLongs(1) + hexOfInts(2, 3, 4, 0) + "01");
+        assertThat(SetOffloading.decode(set.encode())).isEqualTo(set);
+        assertThat(AddHistoryFile.decode(add.encode())).isEqualTo(add);
     }
 
     @Test
@@ -321,6 +334,6 @@ class CommandsTest {
                 .extracting(kind -> (int) kind.code())
                 .containsExactly(
                         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27, 28,
-                        29, 30, 31, 32, 33, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50);
+                        29, 30, 31, 32, 33, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51);
     }
 }

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -112,6 +113,31 @@ final class S3Store implements ObjectStore {
             }
             if (isNoSuchKey(e)) {
                 return Optional.empty();
+            }
+            throw toIoException("read", key, e);
+        }
+    }
+
+    /** The socket timeout limits each read of the body. A transformer would let the SDK repeat the reader, and hide its exceptions. */
+    @Override
+    public boolean read(String key, ContentReader reader) throws IOException {
+        try (ResponseInputStream<GetObjectResponse> body =
+                client.getObject(request -> request.bucket(location.bucket()).key(location.prefix() + key))) {
+            Long sizeBytes = body.response().contentLength();
+            if (sizeBytes == null) {
+                body.abort();
+                return ObjectStore.super.read(key, reader);
+            }
+            try {
+                reader.read(body, sizeBytes);
+            } catch (IOException | RuntimeException e) {
+                body.abort(); // Closing would download the rest.
+                throw e;
+            }
+            return true;
+        } catch (SdkException e) {
+            if (isNoSuchKey(e)) {
+                return false;
             }
             throw toIoException("read", key, e);
         }

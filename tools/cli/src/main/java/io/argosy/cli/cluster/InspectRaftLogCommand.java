@@ -50,6 +50,8 @@ import io.argosy.broker.state.history.AddHistoryFile;
 import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
 import io.argosy.broker.state.history.DropHistoryFile;
+import io.argosy.broker.state.history.Offloading;
+import io.argosy.broker.state.history.SetOffloading;
 import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.RecordBatchExpander;
@@ -404,6 +406,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     long limitBytes = SetStorageLimit.decode(payload).limitBytes();
                     body.put("limitBytes", limitBytes);
                     yield "storage limit of " + limitBytes + " bytes";
+                }
+                case OFFLOADING -> {
+                    Offloading offloading = SetOffloading.decode(payload).offloading();
+                    body.put("enabled", offloading.enabled())
+                            .put("limitBytes", offloading.limitBytes())
+                            .put("localLogBytes", offloading.localLogBytes());
+                    yield offloading.enabled() ? "offloading on" : "offloading off";
                 }
                 case DROP_FILE -> {
                     DropHistoryFile drop = DropHistoryFile.decode(payload);

@@ -6,6 +6,7 @@ import io.argosy.broker.api.PartitionName;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Kind;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
 import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
+import io.argosy.broker.leader.core.DownloadRetry;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.group.ConsumerGroupRegistry;
 import io.argosy.broker.leader.group.ConsumerKind;
@@ -171,7 +172,10 @@ public final class ShareHost {
         }
         var stored = new CompletableFuture<Boolean>();
         Runnable fail = () -> stored.complete(false);
-        var unused = CompletableFuture.supplyAsync(() -> offsetsAt(topic, sinceMillis), context.workers())
+        var unused = CompletableFuture.completedFuture(topic)
+                .thenComposeAsync(
+                        started -> DownloadRetry.supply(() -> offsetsAt(started, sinceMillis), context.workers()),
+                        context.workers())
                 .whenComplete((offsets, failure) -> progress.subscriptions()
                         .executeAsLeader(
                                 failure == null

@@ -1,0 +1,84 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.broker.leader.history.FileGrouping;
+import io.argosy.broker.leader.history.OffloadStore;
+import io.argosy.broker.log.HistoryFileName;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives jobs and the cache access to the backup's store, and remembers why the last upload has failed. Thread-safe. */
+public final class BackupOffloadStore implements OffloadStore {
+
+    private static final Logger log = LoggerFactory.getLogger(BackupOffloadStore.class);
+
+    private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private record Failure(String cause, long atNanos) {}
+
+    private final Archiver archiver;
+    private final Archiver.Dependencies dependencies;
+    private volatile @Nullable Failure lastFailure;
+
+    BackupOffloadStore(Archiver archiver, Archiver.Dependencies dependencies) {
+        this.archiver = archiver;
+        this.dependencies = dependencies;
+    }
+
+    @Override
+    public CompletableFuture<Void> upload(HistoryFileName name) {
+        return archiver.offload(name).whenComplete((done, failure) -> {
+            if (failure == null) {
+                lastFailure = null;
+            } else if (!(failure instanceof CancellationException)
+                    && !dependencies.state().history().manifest().hasDropped(name)) {
+                onFailure("cannot upload a history file: " + TaskSlot.describe(failure));
+            }
+        });
+    }
+
+    private void onFailure(String cause) {
+        if (lastFailure == null) {
+            log.warn("{}. The messages stay in the log, and offloading is retried", cause);
+        }
+        lastFailure = new Failure(cause, dependencies.nanoClock().getAsLong());
+    }
+
+    @Override
+    public boolean acceptsUploads() {
+        Failure failure = lastFailure;
+        return archiver.isArchiving()
+                && (failure == null || dependencies.nanoClock().getAsLong() - failure.atNanos >= PAUSE_NANOS);
+    }
+
+    @Override
+    public CompletableFuture<Void> download(HistoryFileName name) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        new OffloadedObjects(dependencies).install(name);
+                    } catch (IOException e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                dependencies.environment().ioExecutor());
+    }
+
+    /** Returns why this leader's last upload has failed. */
+    public Optional<String> problem() {
+        Failure failure = lastFailure;
+        boolean uploads = archiver.isArchiving() && FileGrouping.offloadsNewFiles(dependencies.state());
+        return failure == null || !uploads ? Optional.empty() : Optional.of(failure.cause);
+    }
+
+    /** Describes a missing object and the messages in it, for operators. May block on the state store. */
+    public String describeMissing(HistoryFileName name) {
+        return new OffloadedObjects(dependencies).describe(name);
+    }
+}

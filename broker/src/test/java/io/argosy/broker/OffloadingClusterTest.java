@@ -1,0 +1,195 @@
+package io.argosy.broker;
+
+import static io.argosy.broker.OffloadingCluster.BODY_BYTES;
+import static io.argosy.broker.OffloadingCluster.DISK_BYTES;
+import static io.argosy.broker.OffloadingCluster.QUEUES;
+import static io.argosy.broker.OffloadingCluster.TIMEOUT;
+import static io.argosy.broker.OffloadingCluster.TOPIC;
+import static io.argosy.broker.OffloadingCluster.assertOk;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.client.PullConsumer;
+import io.argosy.proto.v1.ChangeBackupRequest;
+import io.argosy.proto.v1.ChangeBackupRequest.Action;
+import io.argosy.proto.v1.TruncateTopicRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class OffloadingClusterTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void everyClientReadsTwiceTheDiskFromTheStoreEvenFromAWipedReplica() throws Exception {
+        try (var group = new OffloadingCluster(directory, 3)) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            group.send(2 * DISK_BYTES);
+            group.awaitOffloaded();
+            assertThat(group.leader().archiver().status().getGapsList()).isEmpty();
+
+            int wiped = group.cluster.awaitLeader() % 3 + 1;
+            group.cluster.stopBroker(wiped);
+            try (Stream<Path> files =
+                    Files.list(LocalCluster.dataDir(directory, wiped).resolve("state"))) {
+                for (Path file : files.toList()) {
+                    Files.delete(file);
+                }
+            }
+            group.cluster.startBroker(wiped);
+            group.cluster.transferLeadership(wiped);
+            assertThat(group.leader().state().localHistory().sizeBytes()).isZero();
+            assertThat(group.leader().historyCache().downloadedBytes()).isZero();
+
+            for (var reader : group.clients().readers(group.client, "billing").entrySet()) {
+                assertThat(reader.getValue().call()).as(reader.getKey()).isEqualTo(group.sent);
+                assertThat(group.status().getCachedBytes()).isLessThan(DISK_BYTES * 2 / 3);
+            }
+        }
+    }
+
+    @Test
+    void anOutageOfTheStoreDeletesNothingAndIsNoMissingObject() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1)) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            group.emptyCache();
+            Path unmounted = Files.move(group.store, directory.resolve("unmounted"));
+            Files.createFile(group.store);
+
+            try (PullConsumer consumer = group.client.pullConsumer("replay").build()) {
+                consumer.assign(group.client.queues(TOPIC).get(0), 0);
+                await().atMost(TIMEOUT).untilAsserted(() -> {
+                    assertThat(consumer.poll(Duration.ofMillis(100))).isEmpty();
+                    assertThat(group.status().getProblem()).contains("cannot download");
+                });
+                group.send(DISK_BYTES / 2);
+                assertThat(group.status().getMissingFiles()).isZero();
+                assertThat(group.leader().state().queues().minOffset(group.topicId(), 0))
+                        .isZero();
+
+                Files.delete(group.store);
+                Files.move(unmounted, group.store);
+                var first = await().atMost(TIMEOUT)
+                        .pollInSameThread()
+                        .until(() -> consumer.poll(Duration.ofMillis(100)), messages -> !messages.isEmpty());
+                assertThat(first.get(0).queueOffset()).isZero();
+            }
+            group.awaitOffloaded();
+            assertThat(group.leader().archiver().status().getGapsList()).isEmpty();
+            assertThat(group.clients().readWithKafka()).isEqualTo(group.sent);
+        }
+    }
+
+    @Test
+    void aMissingObjectNamesItsOffsetsAndATruncationPassesIt() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1)) {
+            assertOk(group.withBackup().change(Action.OFFLOAD_ON));
+            group.send(DISK_BYTES / 2);
+            group.awaitOffloaded();
+            group.emptyCache();
+            HistoryFile lost = group.leader()
+                    .state()
+                    .history()
+                    .extentAtOrAfter(group.topicId(), 0, 0)
+                    .orElseThrow()
+                    .file();
+            try (Stream<Path> objects = Files.walk(group.store)) {
+                Files.delete(objects.filter(path -> path.getFileName()
+                                .toString()
+                                .startsWith(lost.name().toString()))
+                        .findFirst()
+                        .orElseThrow());
+            }
+
+            assertThatThrownBy(() -> group.clients().readWithRemoting())
+                    .hasMessageContaining("topic ledger, queue 0, offsets 0 to");
+            assertThat(group.status().getMissing()).contains("is missing", "topic ledger, queue 0, offsets 0 to");
+            assertThat(group.change(Action.RESET).getMessage()).contains("lacks 1 offloaded files");
+
+            var truncation = TruncateTopicRequest.newBuilder().setName(TOPIC).setTopicId(group.topicId());
+            group.leader()
+                    .state()
+                    .history()
+                    .extentsOf(lost.id())
+                    .forEach(extent -> truncation.addQueues(TruncateTopicRequest.QueueStart.newBuilder()
+                            .setQueueId(extent.queueId())
+                            .setOffset(extent.endOffset())));
+            assertOk(group.admin().truncateTopic(truncation.build()).getStatus());
+            await().atMost(TIMEOUT).until(() -> group.status().getMissingFiles() == 0);
+            assertOk(group.change(Action.RESET));
+        }
+    }
+
+    @Test
+    void switchingConvertsTheFilesInBothDirectionsUnlessTheyDoNotFit() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1)) {
+            assertThat(group.change(Action.OFFLOAD_ON).getMessage()).contains("argosy backup enable");
+            group.withBackup().send(DISK_BYTES * 5 / 8);
+            await().atMost(TIMEOUT)
+                    .until(() -> !group.manifest()
+                            .localFilesIn(HistoryFile.State.LIVE)
+                            .isEmpty());
+
+            var tooSmall = ChangeBackupRequest.newBuilder()
+                    .setAction(Action.OFFLOAD_ON)
+                    .setOffloadLimitBytes(DISK_BYTES / 2);
+            assertThat(group.change(tooSmall).getMessage()).contains("keeps only", "--limit");
+            assertOk(group.change(ChangeBackupRequest.newBuilder()
+                    .setAction(Action.OFFLOAD_ON)
+                    .setDryRun(true)));
+            assertThat(group.manifest().offloading().enabled()).isFalse();
+            assertOk(group.change(Action.OFFLOAD_ON));
+            group.awaitOffloaded();
+            await().atMost(TIMEOUT)
+                    .until(() -> group.leader().state().localHistory().sizeBytes() == 0);
+            assertThat(group.change(Action.DISABLE).getMessage()).contains("only copy");
+
+            group.emptyCache();
+            assertOk(group.change(Action.OFFLOAD_OFF));
+            await().atMost(TIMEOUT)
+                    .until(() -> !group.leader().archiver().status().hasOffloading());
+            assertThat(group.clients().readWithKafka()).isEqualTo(group.sent);
+
+            assertOk(group.change(Action.OFFLOAD_ON));
+            group.send(DISK_BYTES / 2);
+            assertThat(group.change(Action.OFFLOAD_OFF).getMessage()).contains("keeps only", "raft.maxBytes");
+        }
+    }
+
+    @Test
+    void theLimitDeletesTheOldestMessagesWithoutADownload() throws Exception {
+        try (var group = new OffloadingCluster(directory, 1)) {
+            long limitBytes = 3 * DISK_BYTES / 2;
+            assertOk(group.withBackup()
+                    .change(ChangeBackupRequest.newBuilder()
+                            .setAction(Action.OFFLOAD_ON)
+                            .setOffloadLimitBytes(limitBytes)));
+            group.send(DISK_BYTES);
+            group.awaitOffloaded();
+            group.emptyCache();
+            group.send(DISK_BYTES);
+
+            QueueIndex queues = group.leader().state().queues();
+            int topicId = group.topicId();
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                long retained = IntStream.range(0, QUEUES)
+                        .mapToLong(queue -> queues.maxOffset(topicId, queue) - queues.minOffset(topicId, queue))
+                        .sum();
+                assertThat(retained * BODY_BYTES).isBetween(limitBytes / 2, limitBytes * 4 / 5);
+                assertThat(group.status().getOffloadedBytes()).isLessThan(limitBytes * 3 / 4);
+            });
+            assertThat(group.leader().historyCache().downloadedBytes()).isZero();
+        }
+    }
+}
