@@ -802,7 +802,7 @@ class PlantedBugDetectionTest {
                         Rule.NOT_BLOCKED,
                         "aborted records count against the share of a refuse topic",
                         "leader/retention/FinishedMessageMeter.java",
-                        "aborted.addTo(finished, queueId, opensFiles ? firstUnread : firstInLog);",
+                        "aborted.addTo(finished, queueId, readsFiles() ? firstUnread : firstInLog);",
                         "",
                         952),
                 new Fault(
