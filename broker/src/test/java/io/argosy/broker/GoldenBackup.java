@@ -65,6 +65,10 @@ final class GoldenBackup {
         return config;
     }
 
+    BackupConfig config() {
+        return config;
+    }
+
     /** Starts a copy of the golden replicas, and backs it up. */
     void writeBackup(Path copy) throws Exception {
         createStore();

@@ -181,7 +181,19 @@ final class LocalCluster implements AutoCloseable {
      */
     static LocalCluster reopen(Path directory, int replicas, RaftConfig.StorageConfig storage, Disk disk, Instant now)
             throws Exception {
+        return reopen(directory, replicas, storage, disk, now, UnaryOperator.identity());
+    }
+
+    static LocalCluster reopen(
+            Path directory,
+            int replicas,
+            RaftConfig.StorageConfig storage,
+            Disk disk,
+            Instant now,
+            UnaryOperator<BrokerConfig> change)
+            throws Exception {
         LocalCluster cluster = new LocalCluster(directory, replicas, RaftConfig.ReplicationLimits.DEFAULT, storage);
+        cluster.configChange = change;
         cluster.clock = InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), now));
         try {
             cluster.addresses.keySet().forEach(id -> cluster.startBroker(id, disk));
