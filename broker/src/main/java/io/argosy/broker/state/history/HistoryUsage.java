@@ -3,10 +3,12 @@ package io.argosy.broker.state.history;
 import io.argosy.broker.state.history.HistoryFile.TopicPart;
 import io.argosy.broker.state.history.HistoryFileSet.TopicTotals;
 import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures how much of the live files is retained: the manifest's totals, minus the extents below the start offsets. Within an
@@ -26,10 +28,25 @@ public final class HistoryUsage {
         public static final TopicUsage NONE = new TopicUsage(0, 0, 0, 0);
     }
 
-    /** The deleted bytes of a topic by file ID, for the given start offsets and files. */
+    /**
+     * A truncation can delete years of offloaded files, and dropping them takes long. Meanwhile, each measurement of the topic visits only
+     * this many extents, and at least a few per queue, and then estimates.
+     */
+    private static final int OFFLOADED_EXTENTS_VISITED_MAX = 4096;
+
+    private static final int OFFLOADED_EXTENTS_PER_QUEUE_MIN = 4;
+
+    /**
+     * A topic's usage for the given start offsets and files.
+     *
+     * @param deletedBytes by file ID; null if the usage is an estimate
+     */
     @SuppressWarnings("ArrayRecordComponent") // The array is never changed, and is compared by identity.
     private record Measurement(
-            long[] startOffsets, TopicTotals totals, Map<Long, Long> deletedBytes, TopicUsage usage) {}
+            long[] startOffsets,
+            TopicTotals totals,
+            @Nullable Map<Long, Long> deletedBytes,
+            TopicUsage usage) {}
 
     private final HistoryTable table;
     private final StartOffsets startOffsets;
@@ -54,10 +71,24 @@ public final class HistoryUsage {
         long bytes = 0;
         for (TopicPart part : file.topics()) {
             if (topics.topicIncludingDeleted(part.topicId()).isPresent()) {
-                bytes += part.fileBytes()
-                        - measure(part.topicId())
-                                .map(found -> found.deletedBytes.get(file.id()))
-                                .orElse(0L);
+                bytes += part.fileBytes() - deletedBytes(file, part.topicId());
+            }
+        }
+        return bytes;
+    }
+
+    private long deletedBytes(HistoryFile file, int topicId) {
+        Measurement measurement = measure(topicId).orElse(null);
+        if (measurement == null) {
+            return 0;
+        }
+        if (measurement.deletedBytes != null) {
+            return measurement.deletedBytes.getOrDefault(file.id(), 0L);
+        }
+        long bytes = 0;
+        for (HistoryExtent extent : table.extentsOf(file.id())) {
+            if (extent.topicId() == topicId) {
+                bytes += extent.fileBytes() - extent.fileBytesFrom(startOffsets.get(topicId, extent.queueId()));
             }
         }
         return bytes;
@@ -73,20 +104,55 @@ public final class HistoryUsage {
         long[] offsets = startOffsets.ofTopic(topicId);
         Measurement known = measurements.get(topicId);
         if (known == null || known.startOffsets != offsets || known.totals != totals) {
-            var deleted = new DeletedExtents();
-            for (int queueId = 0; queueId < offsets.length; queueId++) {
-                long start = offsets[queueId];
-                if (start > 0) {
-                    table.visitExtents(manifest, topicId, queueId, located -> deleted.add(located, start));
-                }
-            }
-            known = new Measurement(offsets, totals, deleted.bytesByFileId, deleted.subtractFrom(totals));
+            known = measure(manifest, topicId, offsets, totals);
             measurements.put(topicId, known);
         }
         return Optional.of(known);
     }
 
+    private Measurement measure(HistoryManifest manifest, int topicId, long[] offsets, TopicTotals totals) {
+        int extentsMax = totals.offloadedBytes() == 0
+                ? Integer.MAX_VALUE
+                : Math.max(OFFLOADED_EXTENTS_VISITED_MAX, OFFLOADED_EXTENTS_PER_QUEUE_MIN * offsets.length);
+        var deleted = new DeletedExtents();
+        for (int queueId = 0; queueId < offsets.length; queueId++) {
+            long start = offsets[queueId];
+            if (start > 0) {
+                table.visitExtents(
+                        manifest,
+                        topicId,
+                        queueId,
+                        located -> deleted.add(located, start) && deleted.count < extentsMax);
+            }
+            if (deleted.count >= extentsMax) {
+                return new Measurement(offsets, totals, null, estimate(topicId, totals));
+            }
+        }
+        return new Measurement(offsets, totals, deleted.bytesByFileId, deleted.subtractFrom(totals));
+    }
+
+    /** The first and the last retained extent of a queue give the size in the log. It is converted with the topic's average. */
+    private TopicUsage estimate(int topicId, TopicTotals totals) {
+        int queueCount =
+                topics.topicIncludingDeleted(topicId).map(TopicView::queueCount).orElse(0);
+        long logBytes = 0;
+        for (int queueId = 0; queueId < queueCount; queueId++) {
+            long start = startOffsets.get(topicId, queueId);
+            HistoryExtent first = table.extentAtOrAfter(topicId, queueId, start)
+                    .map(HistoryTable.Located::extent)
+                    .orElse(null);
+            if (first != null) {
+                long endBytes = table.lastExtent(topicId, queueId).orElse(first).queueBytesAtEnd();
+                logBytes +=
+                        endBytes - first.queueBytesBefore() - (long) (first.fractionBelow(start) * first.logBytes());
+            }
+        }
+        long fileBytes = (long) (totals.fileBytes() * Math.min(1, (double) logBytes / Math.max(1, totals.logBytes())));
+        return new TopicUsage(totals.fileBytes(), fileBytes, logBytes, Math.min(fileBytes, totals.offloadedBytes()));
+    }
+
     private static final class DeletedExtents {
+        int count;
         final Map<Long, Long> bytesByFileId = new HashMap<>();
         private long fileBytes;
         private long logBytes;
@@ -94,6 +160,7 @@ public final class HistoryUsage {
 
         /** Adds the part of the extent below the start offset, and returns whether the queue's next extent has such a part too. */
         boolean add(HistoryTable.Located located, long startOffset) {
+            count++;
             HistoryExtent extent = located.extent();
             double fraction = extent.fractionBelow(startOffset);
             long bytes = (long) (fraction * extent.fileBytes());
