@@ -22,6 +22,9 @@ public final class FileGrouping {
     /** The same for a topic that has an eighth of a small job. */
     private static final long OWN_FILES_BYTES_MIN = 64 << 10;
 
+    /** An offloaded file ends after this many bytes of one queue, so that a reader of one queue downloads little of the others. */
+    static final long OFFLOADED_QUEUE_BYTES = 4 << 20;
+
     private static final int SHARED = -1;
 
     /**

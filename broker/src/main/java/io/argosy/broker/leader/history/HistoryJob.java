@@ -219,8 +219,18 @@ public final class HistoryJob {
 
         private AddHistoryFile write(HistoryDirectory.Draft file, FileGrouping.Group group) throws IOException {
             var writer = new HistoryFileWriter(file, state.restores().points().logIndexes());
+            SelectedRange previous = null;
+            long queueBytes = 0;
             for (JobRow row = rows.peek(); row != null; row = rows.peek()) {
                 SelectedRange next = row.selected();
+                if (previous != null && !previous.isInQueueOf(next)) {
+                    if (group.offloaded() && queueBytes >= FileGrouping.OFFLOADED_QUEUE_BYTES) {
+                        break;
+                    }
+                    queueBytes = 0;
+                }
+                previous = next;
+                queueBytes += row.payload().sizeBytes();
                 if (!writer.hasRoomFor(row.payload())
                         || !grouping.groupOf(next.topic()).equals(group)) {
                     break;

@@ -38,9 +38,15 @@ final class OffloadPlanner {
         return offloading.localLogBytesWithin(usableBytes) / SEGMENTS_PER_LOCAL_LOG;
     }
 
-    /** Returns the end of the segments that exceed the local log; 0 if there are none. */
+    /**
+     * Returns the end of the segments that exceed the local log; 0 until they fill most of a job. A large job gives each queue files of its
+     * own, and needs fewer trims.
+     */
     static long indexBeyondLocalLog(LogSegments log, Offloading offloading, long usableBytes) {
-        return log.indexToFreeAtMost(log.bytes() - offloading.localLogBytesWithin(usableBytes));
+        long localLogBytes = offloading.localLogBytesWithin(usableBytes);
+        long index = log.indexToFreeAtMost(log.bytes() - localLogBytes);
+        long wantedBytes = Math.min(jobBytes(usableBytes), localLogBytes / 2) * 3 / 4;
+        return log.bytesFreedBy(index) < wantedBytes ? 0 : index;
     }
 
     /** The cache gives way to the log and the local files, and leaves space for one job. */
