@@ -2,10 +2,10 @@
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
 # Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium]
-#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem] [apicurio] [keycloak] [rocketmq]
+#                               [control-plane] [kafka] [kafka-clients] [kafka-ecosystem] [apicurio] [keycloak] [rocketmq] [seaweedfs]
 # The default is the tools in the first line. Only the long run needs the others: the Kubernetes servers, Apache Kafka with
 # its command-line tools, Kafka clients in several languages, MirrorMaker 2 and Debezium, a schema registry, an identity provider,
-# and the RocketMQ clusters that are migrated.
+# the RocketMQ clusters that are migrated, and an S3 server that replaces S3Proxy.
 # Exits with code 1 if a tool is missing afterwards.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
@@ -100,6 +100,12 @@ setup_actionlint() {
 
 setup_control_plane() {
   from_conda_forge control-plane "etcd kube-apiserver kube-controller-manager kube-scheduler" etcd kubernetes-server
+}
+
+setup_seaweedfs() {
+  [ ! -x "$tools/seaweedfs/bin/weed" ] || return 0
+  has micromamba || { echo "Install micromamba"; return 1; }
+  create_conda_environment "$tools/seaweedfs" seaweedfs
 }
 
 # An S3-compatible server in one jar. Maven runs outside the project, so that it does not read the project's POMs.
@@ -199,7 +205,7 @@ setup_chromium() {
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients, kafka-ecosystem, apicurio, keycloak or rocketmq." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka, kafka-clients, kafka-ecosystem, apicurio, keycloak, rocketmq or seaweedfs." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.

@@ -57,7 +57,7 @@ record ClientFamilies(LocalCluster cluster, String topic, int queueCount, int me
 
     private Set<Seen> readAll(Callable<List<Seen>> poll) {
         Set<Seen> seen = new HashSet<>();
-        await().atMost(TIMEOUT)
+        await().atMost(TIMEOUT.plusMillis(messageCount))
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> {

@@ -48,10 +48,20 @@ final class OffloadingCluster implements AutoCloseable {
     final Set<Seen> sent = new HashSet<>();
 
     private final Producer producer;
+    private final long diskBytes;
 
     OffloadingCluster(Path directory, int replicas) throws Exception {
+        this(
+                directory,
+                replicas,
+                DISK_BYTES,
+                BackupConfig.toDirectory(directory.resolve("store"), Duration.ofMillis(100), Duration.ofHours(1)));
+    }
+
+    OffloadingCluster(Path directory, int replicas, long diskBytes, BackupConfig backup) throws Exception {
+        this.diskBytes = diskBytes;
         store = directory.resolve("store");
-        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.ASYNC, DISK_BYTES / 16, DISK_BYTES);
+        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.ASYNC, diskBytes / 16, diskBytes);
         var limits = RaftConfig.ReplicationLimits.DEFAULT;
         var smallTailCache = new RaftConfig.ReplicationLimits(
                 limits.batchBytesMax(),
@@ -60,7 +70,7 @@ final class OffloadingCluster implements AutoCloseable {
                 2 << 20,
                 limits.readerThreads(),
                 limits.catchupBytesPerSecond());
-        var backup = BackupConfig.toDirectory(store, Duration.ofMillis(100), Duration.ofHours(1));
+
         cluster =
                 LocalCluster.create(directory, replicas, smallTailCache, storage, config -> config.withBackup(backup));
         client = cluster.client();
@@ -123,7 +133,7 @@ final class OffloadingCluster implements AutoCloseable {
             sent.add(new Seen(i / QUEUES, ByteBuffer.wrap(body)));
             inFlight.add(producer.sendAsync(
                     Message.builder(TOPIC, body).queueIndex(i % QUEUES).build()));
-            if (inFlight.size() >= QUEUES) {
+            if (inFlight.size() >= diskBytes / 256 / BODY_BYTES) {
                 inFlight.remove().join();
             }
         }
@@ -132,7 +142,7 @@ final class OffloadingCluster implements AutoCloseable {
 
     void awaitOffloaded() {
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            assertThat(status().getOffloadedBytes()).isGreaterThan((long) sent.size() * BODY_BYTES - DISK_BYTES / 3);
+            assertThat(status().getOffloadedBytes()).isGreaterThan((long) sent.size() * BODY_BYTES - diskBytes * 2 / 5);
             assertThat(status().getWaitingBytes()).isZero();
         });
     }

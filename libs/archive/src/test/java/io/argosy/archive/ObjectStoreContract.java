@@ -1,12 +1,14 @@
 package io.argosy.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -127,5 +129,27 @@ public abstract class ObjectStoreContract {
         assertThat(sample.archive.verify(false, VerificationProgress.NONE).problems())
                 .isEmpty();
         assertThat(Archive.listBrokerGroups(store())).containsExactly("g1");
+    }
+
+    @Test
+    void readStreamsAWholeObjectAndPassesOnTheExceptionOfItsReader() throws IOException {
+        byte[] content = new byte[3 << 20];
+        new SplittableRandom(1).nextBytes(content);
+        store().create("g/large", content);
+
+        assertThat(store().read("g/large", (in, sizeBytes) -> {
+                    assertThat(sizeBytes).isEqualTo(content.length);
+                    assertThat(in.readAllBytes()).isEqualTo(content);
+                }))
+                .isTrue();
+        assertThat(store().read("g/absent", (in, sizeBytes) -> {
+                    throw new AssertionError("there is no content");
+                }))
+                .isFalse();
+        var failure = new IOException("the disk is full");
+        assertThatThrownBy(() -> store().read("g/large", (in, sizeBytes) -> {
+                    throw failure;
+                }))
+                .isSameAs(failure);
     }
 }

@@ -35,9 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 class S3StoreTest extends ObjectStoreContract {
 
     private static final AtomicInteger TEST_COUNTER = new AtomicInteger();
-    private static @Nullable S3ProxyServer server;
+    private static @Nullable S3Server server;
 
-    private final String url = "s3://" + S3ProxyServer.BUCKET + "/test " + TEST_COUNTER.incrementAndGet() + "/prod+eu";
+    private final String url = "s3://" + S3Server.BUCKET + "/test " + TEST_COUNTER.incrementAndGet() + "/prod+eu";
     private final List<String> warnings = new ArrayList<>();
     private final ObjectStore store;
 
@@ -47,7 +47,7 @@ class S3StoreTest extends ObjectStoreContract {
 
     @BeforeAll
     static void startServer(@TempDir Path directory) throws IOException {
-        server = S3ProxyServer.start(directory);
+        server = S3Server.start(directory);
     }
 
     @AfterAll
@@ -83,6 +83,7 @@ class S3StoreTest extends ObjectStoreContract {
             assertThatThrownBy(() -> absent.get("g/a", 0, 1))
                     .isInstanceOf(IOException.class)
                     .hasMessageStartingWith("cannot read s3://absent/prod/g/a: NoSuchBucket");
+            assertThatThrownBy(() -> absent.read("g/a", (in, sizeBytes) -> {})).hasMessageContaining("NoSuchBucket");
         }
     }
 
@@ -147,11 +148,11 @@ class S3StoreTest extends ObjectStoreContract {
     private ObjectStore open(String endpoint, String header, Duration timeout) throws IOException {
         return new S3Store(
                 S3Location.parse(url),
-                new StoreOptions(Optional.of(endpoint), Optional.of(S3ProxyServer.REGION), true, header, timeout),
+                new StoreOptions(Optional.of(endpoint), Optional.of(S3Server.REGION), true, header, timeout),
                 warnings::add);
     }
 
-    private static S3ProxyServer server() {
+    private static S3Server server() {
         return Objects.requireNonNull(server);
     }
 }

@@ -13,7 +13,7 @@ import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
 import io.argosy.archive.SampleArchive;
-import io.argosy.archive.s3.S3ProxyServer;
+import io.argosy.archive.s3.S3Server;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
@@ -30,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -44,10 +45,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs a broker group with an encrypted backup on S3Proxy. */
+/** Runs a broker group with an encrypted backup on an S3 server. */
 class S3BackupTest {
 
-    private static final String URL = "s3://" + S3ProxyServer.BUCKET + "/prod";
+    private static final String URL = "s3://" + S3Server.BUCKET + "/prod";
 
     @TempDir
     private Path root;
@@ -59,7 +60,7 @@ class S3BackupTest {
 
     @Test
     void encryptedBackupRestoresAllMessagesAfterTheDiskIsLost() throws Exception {
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 Site site = Site.withOneReplica(root, "site").useStore(encryptedStore(s3, URL))) {
             Map<Position, String> sent;
             try (ArgosyClient client = site.createGroupsWithBackup().client();
@@ -69,7 +70,7 @@ class S3BackupTest {
             site.awaitArchived();
             site.wipeAll();
 
-            assertNoLogObjectContains("confidential-");
+            assertNoLogObjectContains(s3, "confidential-");
             assertThat(restoredMessages(site, Optional.empty(), "--take-over"))
                     .hasSize(100)
                     .isEqualTo(sent);
@@ -79,7 +80,7 @@ class S3BackupTest {
     @Test
     @LongRun
     void pointInTimeRestoreRejectsStaleHandlesOfRunningClients() throws Exception {
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             RestoreTest.restoreWhileClientsKeepRunning(site);
         }
@@ -88,7 +89,7 @@ class S3BackupTest {
     @Test
     @LongRun
     void stalledObjectStoreFailsNoSendButLeavesAGapInTheBackup() throws Exception {
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             Map<Position, String> sentBeforeGap;
             Map<Position, String> retainedAfterGap;
@@ -125,7 +126,7 @@ class S3BackupTest {
             JsonNode timeline = verified.json().at("/items/0/timelines/0");
             assertThat(timeline.get("gaps")).hasSize(1);
             assertThat(timeline.get("restorable")).hasSize(2);
-            assertNoLogObjectContains("before-gap-");
+            assertNoLogObjectContains(s3, "before-gap-");
 
             assertThat(site.restoreAll(Optional.of(inGap)).awaitRestores("failed"))
                     .allSatisfy(row -> assertThat(row.get("problem").asText()).contains("restorable"));
@@ -141,7 +142,7 @@ class S3BackupTest {
     @Test
     @LongRun
     void standbyFollowsTheBucketTakesOverAndFencesThePrimary() throws Exception {
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 Site primary = new Site(root, "primary", 1).useStore(encryptedStore(s3, URL));
                 Site standby = new Site(root, "standby", 1).useStore(encryptedStore(s3, URL))) {
             Map<Position, String> expected = new HashMap<>();
@@ -175,7 +176,7 @@ class S3BackupTest {
         String modules = Stream.of(listed.group(1).split(" "))
                 .filter(module -> ModuleFinder.ofSystem().find(module).isPresent())
                 .collect(Collectors.joining(",", "java.se,", ""));
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 ObjectStore store = ObjectStores.open(URL, s3.options())) {
             new SampleArchive(store, ArchiveKeys.NONE, "g1", root).append(5).commitCheckpoint(5, 1);
             Path output = root.resolve("output");
@@ -207,7 +208,7 @@ class S3BackupTest {
     @Test
     @LongRun
     void handOverPrintsItsProgressWhileTheStoreIsStalledAndCanBeRepeated() throws Exception {
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             site.createGroupsWithBackup();
             Run stalled;
@@ -229,7 +230,7 @@ class S3BackupTest {
     @Test
     @LongRun
     void standbyStatusReportsAMissingBucketOnceAndOmitsTheLag() throws Exception {
-        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+        try (S3Server s3 = S3Server.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, "s3://absent/prod"))) {
             assertThat(site.restoreAll(Optional.empty()).awaitRestores("failed"))
                     .allSatisfy(row -> {
@@ -241,28 +242,32 @@ class S3BackupTest {
         }
     }
 
-    private void assertNoLogObjectContains(String text) throws IOException {
-        assertThat(logObjects())
-                .isNotEmpty()
-                .allSatisfy(object ->
-                        assertThat(Files.readString(object, ISO_8859_1)).doesNotContain(text));
+    private static void assertNoLogObjectContains(S3Server s3, String text) throws IOException {
+        try (ObjectStore store = ObjectStores.open(URL, s3.options())) {
+            assertThat(logKeys(store))
+                    .isNotEmpty()
+                    .allSatisfy(key -> assertThat(new String(contentOf(store, key), ISO_8859_1))
+                            .doesNotContain(text));
+        }
     }
 
-    private void assertAlteredAndDeletedObjectsAreNamed(S3ProxyServer s3) throws IOException {
-        Path chunk = logObjects().stream()
-                .min(Comparator.comparing(Path::getFileName))
-                .orElseThrow();
-        byte[] bytes = Files.readAllBytes(chunk);
-        bytes[bytes.length / 2] ^= 1;
-        Files.write(chunk, bytes);
-        Run altered = verify(s3);
-        Files.delete(chunk);
-        Run deleted = verify(s3);
-
-        assertThat(List.of(altered, deleted)).allSatisfy(run -> {
-            run.assertOutContains(String.valueOf(chunk.getFileName()));
-            run.assertExitCode(5);
-        });
+    private void assertAlteredAndDeletedObjectsAreNamed(S3Server s3) throws IOException {
+        try (ObjectStore store = ObjectStores.open(URL, s3.options())) {
+            String chunk = logKeys(store).stream()
+                    .min(Comparator.comparing(S3BackupTest::nameOf))
+                    .orElseThrow();
+            byte[] bytes = contentOf(store, chunk);
+            bytes[bytes.length / 2] ^= 1;
+            store.delete(chunk);
+            store.create(chunk, bytes);
+            Run altered = verify(s3);
+            store.delete(chunk);
+            Run deleted = verify(s3);
+            assertThat(List.of(altered, deleted)).allSatisfy(run -> {
+                run.assertOutContains(nameOf(chunk));
+                run.assertExitCode(5);
+            });
+        }
     }
 
     private static Map<Position, String> sendDuringFailover(Site site, Producer producer) {
@@ -277,8 +282,7 @@ class S3BackupTest {
     }
 
     /** Sends twice the size of the log while the store's process is paused. */
-    private static void overflowLogWhileStoreIsStalled(Site site, ArgosyClient client, S3ProxyServer s3)
-            throws Exception {
+    private static void overflowLogWhileStoreIsStalled(Site site, ArgosyClient client, S3Server s3) throws Exception {
         sendSignal(s3, "STOP");
         try (Producer producer = uncompressedProducer(client)) {
             // The producer retries, so only the leader's counters show that no attempt was rejected.
@@ -314,7 +318,7 @@ class S3BackupTest {
         }
     }
 
-    private static void sendSignal(S3ProxyServer s3, String signal) throws Exception {
+    private static void sendSignal(S3Server s3, String signal) throws Exception {
         Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + s3.pid()).start();
         assertThat(kill.waitFor()).isZero();
     }
@@ -323,29 +327,37 @@ class S3BackupTest {
         return root.resolve("backup.key");
     }
 
-    private BackupConfig encryptedStore(S3ProxyServer s3, String url) {
+    private BackupConfig encryptedStore(S3Server s3, String url) {
         var service = new BackupConfig.S3(
                 Optional.of(s3.endpoint()),
-                Optional.of(S3ProxyServer.REGION),
+                Optional.of(S3Server.REGION),
                 true,
                 BackupConfig.S3.DEFAULT.createOnlyHeader());
         return new BackupConfig(
                 Optional.of(url), Optional.of(keyFile()), Duration.ofMillis(100), Duration.ofSeconds(2), 0, service);
     }
 
-    private Run verify(S3ProxyServer s3) {
+    private Run verify(S3Server s3) {
         return Run.of(
                 "backup verify --read --output=json --s3-path-style --from=" + URL,
                 "--key-file=" + keyFile(),
                 "--s3-endpoint=" + s3.endpoint(),
-                "--s3-region=" + S3ProxyServer.REGION);
+                "--s3-region=" + S3Server.REGION);
     }
 
-    private List<Path> logObjects() throws IOException {
-        try (Stream<Path> files = Files.walk(root.resolve("s3"))) {
-            return files.filter(file -> Files.isRegularFile(file)
-                            && root.relativize(file).toString().contains("/log/"))
-                    .toList();
+    private static List<String> logKeys(ObjectStore store) throws IOException {
+        List<String> keys = new ArrayList<>();
+        for (String timeline : store.listDirectories("g1/")) {
+            store.list("g1/" + timeline + "/log/", "", 10_000).forEach(object -> keys.add(object.key()));
         }
+        return keys;
+    }
+
+    private static byte[] contentOf(ObjectStore store, String key) throws IOException {
+        return store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
+    }
+
+    private static String nameOf(String key) {
+        return key.substring(key.lastIndexOf('/') + 1);
     }
 }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
 import io.argosy.archive.StoreOptions;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,30 +16,35 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Properties;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Runs S3Proxy as a child process on a loopback port, with one bucket in a directory. Its clients use dummy
+ * Runs an S3 server as a child process on a loopback port, with one bucket in a directory. The long run uses SeaweedFS if it is
+ * installed, and all other runs use S3Proxy, which starts faster. Its clients use dummy
  * credentials, and never read the user's AWS files or contact the instance metadata service.
  */
-public final class S3ProxyServer implements AutoCloseable {
+public final class S3Server implements AutoCloseable {
 
     public static final String BUCKET = "backup";
     public static final String REGION = "us-east-1";
 
-    private static final String ACCESS_KEY = "test-access-key";
-    private static final String SECRET_KEY = "test-secret-key";
-    private static final Pattern STARTED_LOG_LINE = Pattern.compile("Started .*\\{127\\.0\\.0\\.1:(\\d+)}");
+    static final String ACCESS_KEY = "test-access-key";
+    static final String SECRET_KEY = "test-secret-key";
+
+    interface Product {
+        Process launch(Path directory) throws IOException;
+
+        /** Returns empty until the bucket can be used. */
+        OptionalInt readyPort(Path directory) throws IOException;
+    }
 
     private final Path directory;
     private final Process process;
     private final Map<String, Optional<String>> originalSystemProperties = new HashMap<>();
     private int port;
 
-    private S3ProxyServer(Path directory, Process process) {
+    private S3Server(Path directory, Process process) {
         this.directory = directory;
         this.process = process;
     }
@@ -50,61 +55,30 @@ public final class S3ProxyServer implements AutoCloseable {
      *
      * @param directory receives the bucket and the server's log
      */
-    public static S3ProxyServer start(Path directory) throws IOException {
-        Optional<Path> jar = Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
-                .map(root -> root.resolve("target/tools/s3proxy/s3proxy.jar"))
-                .filter(Files::exists)
-                .findFirst();
-        assumeTrue(jar.isPresent(), "S3Proxy is missing: run scripts/setup-tests.sh s3proxy");
-        Path buckets = directory.toAbsolutePath().resolve("buckets");
-        Files.createDirectories(buckets.resolve(BUCKET));
-        Properties settings = new Properties();
-        settings.putAll(Map.of(
-                "s3proxy.endpoint",
-                "http://127.0.0.1:0",
-                "s3proxy.authorization",
-                "aws-v2-or-v4",
-                "s3proxy.identity",
-                ACCESS_KEY,
-                "s3proxy.credential",
-                SECRET_KEY,
-                "jclouds.provider",
-                "filesystem-nio2",
-                "jclouds.identity",
-                ACCESS_KEY,
-                "jclouds.credential",
-                SECRET_KEY,
-                "jclouds.filesystem.basedir",
-                buckets.toString()));
-        Path settingsFile = directory.resolve("s3proxy.properties");
-        try (OutputStream out = Files.newOutputStream(settingsFile)) {
-            settings.store(out, null);
-        }
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx512m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UnlockDiagnosticVMOptions",
-                        "-XX:-BytecodeVerificationRemote",
-                        "-Daws.disableEc2Metadata=true",
-                        "-jar",
-                        jar.orElseThrow().toString(),
-                        "--properties",
-                        settingsFile.toString())
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("s3proxy.log").toFile())
-                .start();
-        S3ProxyServer server = new S3ProxyServer(directory, process);
+    public static S3Server start(Path directory) throws IOException {
+        Optional<Product> product = findTool("seaweedfs/bin/weed")
+                .filter(any -> LongRun.ENABLED)
+                .<Product>map(SeaweedFs::new)
+                .or(() -> findTool("s3proxy/s3proxy.jar").map(S3Proxy::new));
+        assumeTrue(product.isPresent(), "S3Proxy is missing: run scripts/setup-tests.sh s3proxy");
+        Process process = product.orElseThrow().launch(Files.createDirectories(directory));
+        S3Server server = new S3Server(directory, process);
         try {
-            server.awaitPort();
             server.setCredentials();
+            server.awaitPort(product.orElseThrow());
             server.warmUp();
         } catch (IOException | RuntimeException e) {
             server.close();
             throw e;
         }
         return server;
+    }
+
+    private static Optional<Path> findTool(String path) {
+        return Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
+                .map(root -> root.resolve("target/tools").resolve(path))
+                .filter(Files::exists)
+                .findFirst();
     }
 
     /** Returns the value for {@code backup.s3.endpoint}. Clients must use path-style requests. */
@@ -153,15 +127,13 @@ public final class S3ProxyServer implements AutoCloseable {
                 value.ifPresentOrElse(old -> System.setProperty(name, old), () -> System.clearProperty(name)));
     }
 
-    private void awaitPort() throws IOException {
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> !process.isAlive()
-                        || STARTED_LOG_LINE.matcher(readLog()).find());
-        Matcher listening = STARTED_LOG_LINE.matcher(readLog());
-        if (!listening.find()) {
-            throw new IOException("S3Proxy did not start:\n" + readLog());
+    private void awaitPort(Product product) throws IOException {
+        OptionalInt ready = await().atMost(Duration.ofSeconds(60))
+                .until(() -> product.readyPort(directory), found -> found.isPresent() || !process.isAlive());
+        if (ready.isEmpty()) {
+            throw new IOException("the S3 server did not start:\n" + readLog(directory));
         }
-        port = Integer.parseInt(listening.group(1));
+        port = ready.getAsInt();
     }
 
     /** Loads the classes of the server and the SDK. On a busy machine, that exceeds a broker's timeout for its store. */
@@ -174,8 +146,12 @@ public final class S3ProxyServer implements AutoCloseable {
         }
     }
 
-    private String readLog() throws IOException {
-        return Files.readString(directory.resolve("s3proxy.log"), StandardCharsets.ISO_8859_1);
+    static Path logOf(Path directory) {
+        return directory.resolve("server.log");
+    }
+
+    static String readLog(Path directory) throws IOException {
+        return Files.readString(logOf(directory), StandardCharsets.ISO_8859_1);
     }
 
     /** System properties come first in the SDK's chain, so no other source of credentials is consulted. */
