@@ -120,7 +120,31 @@ public final class RocketMqCluster implements SourceCluster {
             }
         });
         Optional<String> fixedOrder = route.text("orderTopicConf").filter(text -> !text.isBlank());
-        return fixedOrder.isEmpty() ? List.copyOf(hosts) : parseOrder(topic, fixedOrder.get(), hosts, routed);
+        if (fixedOrder.isPresent()) {
+            return parseOrder(topic, fixedOrder.get(), hosts, routed);
+        }
+        requireEqualWritePermission(topic, route);
+        return List.copyOf(hosts);
+    }
+
+    /** Only the route shows that a whole broker is read-only. Producers omit its queues, so keys would change their queues in Argosy. */
+    private static void requireEqualWritePermission(String topic, RemotingJson route) {
+        Set<String> readOnly = new TreeSet<>();
+        boolean hasWritableBroker = false;
+        for (RemotingJson queues : route.getObjectList("queueDatas")) {
+            if ((queues.getLong("perm") & SourceTopic.WRITABLE) != 0) {
+                hasWritableBroker = true;
+            } else if (queues.getLong("writeQueueNums") > 0) {
+                readOnly.add(queues.text("brokerName").orElse(""));
+            }
+        }
+        if (hasWritableBroker && !readOnly.isEmpty()) {
+            throw unsupported(
+                    topic,
+                    "its producers omit the read-only " + String.join(", ", readOnly)
+                            + ", so keys would change their queues in Argosy; allow writes with brokerPermission or"
+                            + " 'mqadmin addWritePerm', or delete the topic there");
+        }
     }
 
     /** Producers use the queue counts of {@code orderTopicConf}, even if those of the brokers differ. */

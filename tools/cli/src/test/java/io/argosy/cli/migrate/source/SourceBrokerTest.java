@@ -10,6 +10,7 @@ import io.argosy.wire.testing.FreePort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -176,6 +177,32 @@ final class SourceBrokerTest {
 
         assertThat(source.producerOrder("orders")).containsExactly("broker-a");
         assertThat(source.producerOrder("absent")).isEmpty();
+    }
+
+    /** The route also shows brokerPermission and 'mqadmin wipeWritePerm', which the topic's settings do not. */
+    @Test
+    void topicIsRejectedIfItsProducersOmitOnlySomeOfItsBrokers() throws IOException {
+        try (var second = new FakeRocketMq()) {
+            rocketMq.register("broker-b", second);
+
+            route(/* permissionOfA= */ 4, /* queuesOfA= */ 2, /* permissionOfB= */ 6, "");
+            assertThatThrownBy(() -> source.producerOrder("orders"))
+                    .hasMessageContainingAll("omit the read-only broker-a", "brokerPermission", "addWritePerm");
+
+            route(/* permissionOfA= */ 4, /* queuesOfA= */ 2, /* permissionOfB= */ 4, "");
+            assertThat(source.producerOrder("orders")).as("all are read-only").containsExactly("broker-a", "broker-b");
+            route(/* permissionOfA= */ 4, /* queuesOfA= */ 0, /* permissionOfB= */ 6, "");
+            assertThat(source.producerOrder("orders")).as("one is sealed").containsExactly("broker-a", "broker-b");
+            route(/* permissionOfA= */ 4, /* queuesOfA= */ 2, /* permissionOfB= */ 6, "broker-b:2;broker-a:2");
+            assertThat(source.producerOrder("orders")).as("fixed list").containsExactly("broker-b", "broker-a");
+        }
+    }
+
+    private void route(int permissionOfA, int queuesOfA, int permissionOfB, String order) {
+        String route = String.format(Locale.ROOT, """
+                {"orderTopicConf":"%s","queueDatas":[{"brokerName":"broker-a","perm":%d,"writeQueueNums":%d},
+                {"brokerName":"broker-b","perm":%d,"writeQueueNums":2}]}""", order, permissionOfA, queuesOfA, permissionOfB);
+        rocketMq.respond(105, 0, "", route);
     }
 
     @Test
