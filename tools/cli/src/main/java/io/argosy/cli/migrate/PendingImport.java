@@ -76,6 +76,7 @@ final class PendingImport {
         if (!rejections.isEmpty()) {
             throw rejections.values().iterator().next();
         }
+        Workers.forEach(imports, each -> each.lateRecalls().forEach(LateRecall::repeatInArgosy));
         return imports.stream().mapToLong(each -> each.scan.items().size()).sum();
     }
 
@@ -92,7 +93,7 @@ final class PendingImport {
         return rooms.computeIfAbsent(brokerGroup, name -> new PendingRoom(migration, name));
     }
 
-    /** Returns a sentence for each way in which the brokers have messages that Argosy lacks. It changes nothing. */
+    /** Returns a sentence for each way in which the brokers have messages or recalls that Argosy lacks. It changes nothing. */
     List<String> problems() {
         return Workers.map(scannableBrokers(), broker -> new BrokerImport(broker).problems()).stream()
                 .flatMap(List::stream)
@@ -231,7 +232,21 @@ final class PendingImport {
                         + new Origin(broker, arrival.queue())
                         + " after the cut-over, and Argosy lacks it; send it again");
             }
+            lateRecalls().forEach(recall -> recall.problem().ifPresent(problems::add));
             return problems;
+        }
+
+        /** Returns them soonest first. */
+        List<LateRecall> lateRecalls() {
+            return scan.lateRecalls().stream()
+                    .filter(item -> !isDeleted(item.topic()))
+                    .map(item -> new LateRecall(
+                            migration,
+                            destinationOf(item).brokerGroup,
+                            item.topic(),
+                            item.dueMillis(),
+                            scan.load(List.of(item)).get(0)))
+                    .toList();
         }
 
         private List<PendingItem> missingItems() {

@@ -17,16 +17,23 @@ import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeImportsRequest;
 import io.argosy.proto.v1.DescribeImportsResponse;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.ImportConsumerOffsets;
 import io.argosy.proto.v1.ImportMessagesRequest;
 import io.argosy.proto.v1.ImportMessagesResponse;
 import io.argosy.proto.v1.ImportRecord;
 import io.argosy.proto.v1.ImportStartOffset;
+import io.argosy.proto.v1.ListTimersRequest;
 import io.argosy.proto.v1.ReadImportedRequest;
 import io.argosy.proto.v1.ReadImportedResponse;
+import io.argosy.proto.v1.RecallTimerRequest;
+import io.argosy.proto.v1.TimerInfo;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TruncateTopicRequest;
 import io.argosy.proto.v1.TruncateTopicRequest.QueueStart;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -225,6 +232,42 @@ final class TargetCluster {
                 .setCountMax(countMax)
                 .build();
         return call(topic.brokerGroup(), stub -> stub.readImported(request));
+    }
+
+    /** Returns a topic's messages with this ID, including pending ones. */
+    List<FoundMessage> messagesWithId(String brokerGroup, String topic, String id) {
+        List<FoundMessage> messages = new ArrayList<>();
+        String next = "";
+        do {
+            var request = FindMessagesRequest.newBuilder()
+                    .setTopic(topic)
+                    .setMessageId(id)
+                    .setNext(next)
+                    .build();
+            FindMessagesResponse page = call(brokerGroup, stub -> stub.findMessages(request));
+            messages.addAll(page.getMessagesList());
+            next = page.getNext();
+        } while (!next.isEmpty());
+        return messages;
+    }
+
+    /** Returns as many of a topic's next delayed messages as a broker lists. An empty key selects all. */
+    List<TimerInfo> nextTimers(String brokerGroup, String topic, String key) {
+        var request = ListTimersRequest.newBuilder()
+                .setTopic(topic)
+                .setKey(key)
+                .setLimit(Integer.MAX_VALUE)
+                .build();
+        return call(brokerGroup, stub -> stub.listTimers(request)).getTimersList();
+    }
+
+    /** Returns false if the message is no longer pending. */
+    boolean recall(String brokerGroup, TimerInfo timer) {
+        var request = RecallTimerRequest.newBuilder()
+                .setRecallHandle(timer.getRecallHandle())
+                .build();
+        return CommandFailure.emptyIfNotFound(() -> call(brokerGroup, stub -> stub.recallTimer(request)))
+                .isPresent();
     }
 
     private Group groupNamed(String brokerGroup) {

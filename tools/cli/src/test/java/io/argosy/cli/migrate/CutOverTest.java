@@ -27,6 +27,7 @@ import io.argosy.server.remoting.StoredRemotingMessageBuilder;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -841,6 +842,40 @@ final class CutOverTest extends MigrationFixture {
         } finally {
             site.run("topic delete --permanent --yes", topic).assertSucceeded();
         }
+    }
+
+    @Test
+    void timerThatIsRecalledInRocketMqAfterItsImportIsReportedAndRecalled() throws IOException {
+        long nowMillis = site.clock().millis();
+        long laterMillis = nowMillis + Duration.ofDays(30).toMillis();
+        a().create(topic, 1);
+        b().create(topic, 1).addPending(PendingItem.Kind.TIMER, nowMillis, topic, 0, "", message -> message.id("due"));
+        b().addPending(PendingItem.Kind.TIMER, laterMillis, topic, 0, "", message -> message.id("shared"));
+        b().addPending(PendingItem.Kind.TIMER, laterMillis + 1, topic, 0, "", message -> message.id("shared"));
+        b().addPending(
+                        PendingItem.Kind.TIMER,
+                        laterMillis + 2,
+                        topic,
+                        0,
+                        "",
+                        message -> message.id("keyed").property("KEYS", "one two"));
+        follow();
+        cutOver();
+        awaitEndOffset(topic, "g2", 0, 1);
+
+        List.of(nowMillis, laterMillis + 1, laterMillis + 2).forEach(b()::recall);
+
+        assertThat(verify().problems())
+                .satisfiesExactly(
+                        problem -> assertThat(problem).contains("message shared", "recalled", "cut-over " + topic),
+                        problem -> assertThat(problem).contains("message keyed"));
+        assertThat(notes).anyMatch(note -> note.matches("warning: message due .*Argosy has delivered it"));
+        cutOver();
+        assertThat(verify().problems()).isEmpty();
+        assertThat(site.run("timer list -o json", topic).items())
+                .singleElement()
+                .satisfies(timer -> assertThat(Instant.parse(timer.get("due").asText()))
+                        .isEqualTo(Instant.ofEpochMilli(laterMillis)));
     }
 
     @Test

@@ -99,6 +99,7 @@ final class InMemoryRocketMq implements SourceCluster {
         final Map<String, List<SourceBroker.Consumer>> consumers = new ConcurrentHashMap<>();
         final List<OpenTransaction> openTransactions = new CopyOnWriteArrayList<>();
         final List<UnexpectedArrival> unexpectedArrivals = new CopyOnWriteArrayList<>();
+        private final List<PendingItem> lateRecalls = new CopyOnWriteArrayList<>();
         final AtomicInteger writeCount = new AtomicInteger();
         final AtomicInteger masterEpoch = new AtomicInteger();
 
@@ -195,6 +196,13 @@ final class InMemoryRocketMq implements SourceCluster {
                             position,
                             record.raw().size()),
                     record);
+        }
+
+        /** Recalls the pending messages of this delivery time after the checkpoint. */
+        void recall(long dueMillis) {
+            pending.keySet().stream()
+                    .filter(item -> item.dueMillis() == dueMillis)
+                    .forEach(lateRecalls::add);
         }
 
         @Override
@@ -327,7 +335,14 @@ final class InMemoryRocketMq implements SourceCluster {
             return new Scan() {
                 @Override
                 public List<PendingItem> items() {
-                    return List.copyOf(pending.keySet());
+                    return pending.keySet().stream()
+                            .filter(item -> !lateRecalls.contains(item))
+                            .toList();
+                }
+
+                @Override
+                public List<PendingItem> lateRecalls() {
+                    return List.copyOf(lateRecalls);
                 }
 
                 @Override

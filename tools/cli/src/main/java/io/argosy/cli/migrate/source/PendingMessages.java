@@ -25,6 +25,9 @@ public interface PendingMessages {
         /** Returns the items in the order of their sort keys. */
         List<PendingItem> items();
 
+        /** Returns the timers that were recalled after the checkpoint. They are not among the items, but were in earlier scans. */
+        List<PendingItem> lateRecalls();
+
         /**
          * Loads the records of some items, in the given order. Pass hundreds at once. A record may name a system topic
          * and carry RocketMQ's scheduling properties; the item has the destination.

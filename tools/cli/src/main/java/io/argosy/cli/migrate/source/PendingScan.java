@@ -35,6 +35,7 @@ final class PendingScan implements PendingMessages.Scan {
     private final BiConsumer<SourceQueue, Gap> onGap;
     private final ExpectedDeliveries deliveries;
     private final List<PendingItem> items = new ArrayList<>();
+    private final List<PendingItem> lateRecalls = new ArrayList<>();
 
     /** Lets the items share one instance of each topic name. */
     private final Map<String, String> names = new HashMap<>();
@@ -192,6 +193,7 @@ final class PendingScan implements PendingMessages.Scan {
                         record -> addTimer(record, timers, receipts),
                         this::reportUnlessDeleted);
         timers.reportTo(deliveries);
+        lateRecalls.addAll(timers.lateRecalls());
     }
 
     private void addTimer(StoredRemotingMessage record, TimerRecords timers, PopReceipts receipts) {
@@ -281,6 +283,11 @@ final class PendingScan implements PendingMessages.Scan {
     @Override
     public List<PendingItem> items() {
         return Collections.unmodifiableList(items);
+    }
+
+    @Override
+    public List<PendingItem> lateRecalls() {
+        return Collections.unmodifiableList(lateRecalls);
     }
 
     @Override

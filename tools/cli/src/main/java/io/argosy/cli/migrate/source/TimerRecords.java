@@ -32,6 +32,7 @@ final class TimerRecords {
     private final SourceBroker.Bounds outsideWheel;
     private final Map<Key, Timer> timers = new HashMap<>();
     private final Set<Long> recalls = new HashSet<>();
+    private final Set<Long> recallsBeforeCheckpoint = new HashSet<>();
 
     TimerRecords(PendingCheckpoint checkpoint) {
         this.checkpoint = checkpoint;
@@ -42,7 +43,11 @@ final class TimerRecords {
     boolean addIfRecall(StoredRemotingMessage record, Map<String, String> properties) {
         String key = properties.get(RemotingProperties.DELAYED_MESSAGE_TO_CANCEL);
         if (key != null && isUnprocessed(record, properties)) {
-            recalls.add(recallKey(key, number(properties, SLOT)));
+            long recall = recallKey(key, number(properties, SLOT));
+            recalls.add(recall);
+            if (record.queueOffset() < outsideWheel.end()) {
+                recallsBeforeCheckpoint.add(recall);
+            }
         }
         return key != null;
     }
@@ -82,7 +87,7 @@ final class TimerRecords {
 
     void reportTo(ExpectedDeliveries deliveries) {
         timers.forEach((key, timer) -> {
-            if (recalls.contains(timer.byId()) || recalls.contains(timer.byTopicAndId())) {
+            if (isAmong(recalls, timer)) {
                 deliveries.tolerate(key.identity());
             } else {
                 timer.copies()
@@ -90,6 +95,20 @@ final class TimerRecords {
                                 item -> deliveries.expect(timer.destination(), key.identity(), key.slotMillis(), item));
             }
         });
+    }
+
+    /** Returns the timers that were recalled only after the checkpoint. */
+    List<PendingItem> lateRecalls() {
+        return timers.values().stream()
+                .filter(timer -> isAmong(recalls, timer) && !isAmong(recallsBeforeCheckpoint, timer))
+                .map(timer -> timer.copies().get(0))
+                .filter(item -> item.kind() == PendingItem.Kind.TIMER)
+                .sorted(PendingItem.ORDER)
+                .toList();
+    }
+
+    private static boolean isAmong(Set<Long> recallKeys, Timer timer) {
+        return recallKeys.contains(timer.byId()) || recallKeys.contains(timer.byTopicAndId());
     }
 
     /** A recall applies only within its own slot. */

@@ -151,6 +151,8 @@ final class PendingMessagesTest {
         store(JOBS, "a", 501_000);
         assertThat(describe(scanAgain())).containsExactly("TIMER jobs 0  b");
         assertThat(scanAgain().unexpectedArrivals()).isEmpty();
+        Scan later = scanAgain();
+        assertThat(later.load(later.lateRecalls())).map(record -> record.id()).containsExactly("c");
     }
 
     @Test
