@@ -75,6 +75,9 @@ final class CutOver {
                     : planner.plan(state, topics, ignoredGroups);
             prepare(plan.stored().record());
             requireRoomForPendingMessages(plan);
+            if (earlier.isEmpty()) {
+                new RemovedQueues(migration, plan).requireRead();
+            }
             confirmation.accept(plan);
             if (earlier.isEmpty()) {
                 catchUp(plan.copies());

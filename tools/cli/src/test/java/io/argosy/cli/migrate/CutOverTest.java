@@ -26,6 +26,8 @@ import io.argosy.server.remoting.StoredRemotingMessage;
 import io.argosy.server.remoting.StoredRemotingMessageBuilder;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -876,6 +878,31 @@ final class CutOverTest extends MigrationFixture {
                 .singleElement()
                 .satisfies(timer -> assertThat(Instant.parse(timer.get("due").asText()))
                         .isEqualTo(Instant.ofEpochMilli(laterMillis)));
+    }
+
+    @Test
+    void unreadMessagesOfRemovedQueuesStopTheCutOverUntilTheyAreSkipped() throws IOException {
+        a().create(topic, 1).send(topic, 0, 1);
+        a().send(topic, 1, 2);
+        a().commit(group, topic, 1, 2);
+        a().send(topic, 3, 3);
+        a().commit(group, topic, 3, 1);
+        a().send(topic, 4, 1);
+        follow();
+
+        assertThatThrownBy(this::cutOver)
+                .hasMessageContainingAll("offset 1 of queue 3", group, "mqadmin updateTopic", "--skip");
+        assertThat(a().writeCount).hasValue(0);
+
+        Path file = directory.resolve(topic + ".jsonl");
+        skips = skippingTo(file);
+        cutOver();
+        assertThat(Files.readAllLines(file))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("\"queueId\":3,\"offset\":1"),
+                        line -> assertThat(line).contains("\"queueId\":3,\"offset\":2"),
+                        line -> assertThat(line).contains("\"queueId\":4,\"offset\":0"));
+        assertThat(notes).anyMatch(note -> note.matches("warning: queue 1 .* 2 messages .*"));
     }
 
     @Test
