@@ -11,18 +11,18 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the object store client and the I/O threads of a broker's backup. Both are created on first use. A broker
+ * Owns the object store clients and the I/O threads of a broker's backup. Both are created on first use. A broker
  * without backup therefore has neither, and a broker can start while the object store is down.
  */
 final class BackupWiring implements AutoCloseable {
@@ -40,9 +40,8 @@ final class BackupWiring implements AutoCloseable {
     private final ReplicaId self;
     private final ThreadPoolExecutor threads;
 
-    // Guarded by this, because several I/O threads may open the archive at once.
-    private Optional<ObjectStore> store = Optional.empty();
-    private BackupConfig configOfStore;
+    private final LazyStore store = new LazyStore();
+    private final LazyStore origin = new LazyStore();
 
     BackupWiring(
             String group,
@@ -53,7 +52,6 @@ final class BackupWiring implements AutoCloseable {
             LongSupplier recoveryEpoch) {
         this.group = group;
         this.self = self;
-        this.configOfStore = backup;
         // The task queue needs no limit. A running backup submits only a fixed number of tasks at a time, and tasks
         // that are left over from a stopped backup return at once.
         threads = new ThreadPoolExecutor(
@@ -66,35 +64,56 @@ final class BackupWiring implements AutoCloseable {
                 new ThreadPoolExecutor.DiscardPolicy());
         threads.allowCoreThreadTimeOut(true);
         environment = new BackupEnvironment(
-                backup,
-                this::open,
-                machine::snapshot,
-                dataDir.resolve("backup-checkpoints"),
-                threads,
-                () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
-                recoveryEpoch,
-                UUID::randomUUID);
+                        backup,
+                        this::open,
+                        machine::snapshot,
+                        dataDir.resolve("backup-checkpoints"),
+                        threads,
+                        () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
+                        recoveryEpoch,
+                        UUID::randomUUID)
+                .withOrigin(backup.originUrl().map(url -> () -> origin.open(url)));
         Archiver.deleteStaleSnapshots(environment);
     }
 
-    /** Rereads the encryption key file on every call, so that a new leader picks up a new key without a restart. */
-    private synchronized Archive open() throws IOException {
-        BackupConfig backup = environment.config();
-        if (store.isPresent() && !backup.equals(configOfStore)) {
-            ObjectStore outdated = store.get();
-            store = Optional.empty();
-            outdated.close();
+    private Archive open() throws IOException {
+        return store.open(
+                environment
+                        .config()
+                        .url()
+                        .orElseThrow(
+                                () -> new IOException(
+                                        "replica " + self
+                                                + " has no backup.url: set it in the configuration of every replica, and run 'argosy raft reload --all'")));
+    }
+
+    /** The client of one store. Several I/O threads may open it at once. */
+    private final class LazyStore {
+        private @Nullable ObjectStore client;
+        private String urlOfClient = "";
+        private BackupConfig configOfClient = BackupConfig.DEFAULT;
+
+        /** Rereads the encryption key file on every call, so that a new leader picks up a new key without a restart. */
+        synchronized Archive open(String url) throws IOException {
+            BackupConfig backup = environment.config();
+            if (!url.equals(urlOfClient) || !backup.equals(configOfClient)) {
+                close();
+            }
+            if (client == null) {
+                urlOfClient = url;
+                configOfClient = backup;
+                client = ObjectStores.open(url, backup.storeOptions());
+            }
+            return new Archive(client, backup.loadKeys(), group);
         }
-        if (store.isEmpty()) {
-            configOfStore = backup;
-            String url = backup.url()
-                    .orElseThrow(
-                            () -> new IOException(
-                                    "replica " + self
-                                            + " has no backup.url: set it in the configuration of every replica, and run 'argosy raft reload --all'"));
-            store = Optional.of(ObjectStores.open(url, backup.storeOptions()));
+
+        synchronized void close() throws IOException {
+            ObjectStore outdated = client;
+            client = null;
+            if (outdated != null) {
+                outdated.close();
+            }
         }
-        return new Archive(store.get(), backup.loadKeys(), group);
     }
 
     @Override
@@ -110,10 +129,10 @@ final class BackupWiring implements AutoCloseable {
             return;
         }
         Archiver.deleteStaleSnapshots(environment);
-        synchronized (this) {
-            if (store.isPresent()) {
-                store.get().close();
-            }
+        try {
+            store.close();
+        } finally {
+            origin.close();
         }
     }
 }

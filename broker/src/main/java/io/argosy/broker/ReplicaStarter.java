@@ -55,8 +55,10 @@ final class ReplicaStarter implements ServerLauncher.Starter {
         InstantSource clock = environment.clock();
         ReplicaResources resources = environment.resources();
         FatalErrorHandler fatalErrors = environment.fatalErrors();
+        BrokerConfig running =
+                restore.map(from -> RestoringBroker.withOrigin(bound, from)).orElse(bound);
         Supplier<AutoCloseable> broker = () -> BrokerSupervisor.start(
-                () -> Broker.start(bound, source, disk, clock, resources, fatalErrors), fatalErrors);
+                () -> Broker.start(running, source, disk, clock, resources, fatalErrors), fatalErrors);
         return restore.isEmpty()
                 ? broker.get()
                 : RestoringBroker.start(bound, restore.get(), disk, clock, resources, fatalErrors, broker);

@@ -54,7 +54,12 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
                 InstantSource.offset(InstantSource.system(), passed),
                 ReplicaResources.ofOwnProcess(),
                 fatalErrors,
-                () -> Broker.start(config, passed, fatalErrors));
+                () -> Broker.start(withOrigin(config, restore), passed, fatalErrors));
+    }
+
+    /** Returns the configuration of the restored broker, which reads offloaded files from {@code restore.from}. */
+    static BrokerConfig withOrigin(BrokerConfig config, RestoreConfig restore) {
+        return config.withBackup(config.backup().withOrigin(Optional.of(restore.backupUrl())));
     }
 
     static <B extends AutoCloseable> RestoringBroker<B> start(
@@ -93,8 +98,8 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         }
         if (file.finishedRestore().isEmpty()) {
             log.warn(
-                    "restore.from is ignored, because the data directory belongs to a broker group. A restore needs"
-                            + " empty data directories data={}",
+                    "no restore begins, because the data directory belongs to a broker group. restore.from only"
+                            + " supplies offloaded files. A restore needs empty data directories data={}",
                     config.dataDir().toAbsolutePath());
         }
         return false;

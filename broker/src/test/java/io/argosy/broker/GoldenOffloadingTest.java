@@ -6,15 +6,18 @@ import static io.argosy.broker.GoldenOffloadingWriter.TOPIC;
 import static io.argosy.broker.GoldenOffloadingWriter.rowsOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.state.backup.BackupState;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PullConsumer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -69,6 +72,10 @@ final class GoldenOffloadingTest {
                             .mapToObj(GoldenOffloadingWriter::body)
                             .toList());
             LeaderWiring leader = cluster.broker(1).leader();
+            assertThat(Instant.ofEpochMilli(
+                            leader.archiver().status().getOffloading().getReadableUntilMillis()))
+                    .isCloseTo(
+                            FILE.writtenAt().plus(BackupState.RESTORE_WINDOW_DEFAULT), within(10, ChronoUnit.MINUTES));
             assertThat(leader.historyCache().downloadedBytes()).isPositive();
             assertThat(leader.state().history().manifest().offloading()).isEqualTo(GoldenOffloadingWriter.SETTINGS);
         }

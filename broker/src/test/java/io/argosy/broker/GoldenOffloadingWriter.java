@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.history.Offloading;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
@@ -20,11 +21,12 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.awaitility.Awaitility;
 
 /**
- * Writes what {@link GoldenOffloadingTest} opens: a stopped replica with offloaded files, and the backup that holds them.
+ * Writes what {@link GoldenOffloadingTest} opens: a stopped replica with offloaded files, and the backup that holds them. The replica ends as a copy, with that backup as its origin.
  *
  * <pre>
  * java -cp TEST_CLASSPATH io.argosy.broker.GoldenOffloadingWriter offloaded.zip
@@ -52,7 +54,9 @@ final class GoldenOffloadingWriter {
 
         Map<String, List<String>> expected = new TreeMap<>();
         expected.put("rows", rowsOf(GoldenWriter.copyToTempDirectory(directory)));
-        expected.put("rows-restored", rowsOf(backup.restore(Instant.now(), /* hasBranches= */ false)));
+        expected.put(
+                "rows-restored",
+                rowsOf(backup.restore(Instant.ofEpochMilli(GoldenWriter.now()), /* hasBranches= */ false)));
         GoldenWriter.pack(directory, GoldenWriter.filesOf(directory), expected, Path.of(args[0]));
         System.exit(0);
     }
@@ -84,6 +88,9 @@ final class GoldenOffloadingWriter {
             long end = GoldenWriter.commit(
                     broker, new CreateTopic(GoldenWriter.now(), "last", 1, GoldenWriter.LONG_RETENTION).encode());
             await().until(() -> broker.backupState().progress().archivedIndex() >= end);
+            GoldenWriter.commit(
+                    broker,
+                    new MarkRestored(GoldenWriter.now(), MarkRestored.TICKET_SHIFT_MIN, Optional.empty()).encode());
         }
     }
 

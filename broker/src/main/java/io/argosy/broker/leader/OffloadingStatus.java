@@ -41,6 +41,7 @@ record OffloadingStatus(
                 .setCachedBytes(state.localHistory().directory().cache().sizeBytes())
                 .setWaitingBytes(retention.bytesWaitingForOffload())
                 .setProblem(store.problem().or(cache::problem).orElse(""))
+                .setReadableUntilMillis(manifest.fileSet().offloadedCount() == 0 ? 0 : store.readableUntilMillis())
                 .setMissingFiles(missing.size())
                 .setMissing(missing.stream()
                         .limit(MISSING_FILES_LISTED_MAX)

@@ -72,8 +72,8 @@ final class RestoreAgreement {
         Optional<Peer> member = peers.stream().filter(this::hasRunningGroup).findFirst();
         if (member.isPresent()) {
             log.warn(
-                    "restore.from is ignored, because the broker group exists at {}. To restore the group, stop all its"
-                            + " replicas first",
+                    "no restore begins, because the broker group exists at {}. restore.from only supplies offloaded"
+                            + " files. To restore the group, stop all its replicas first",
                     member.get().name());
             brokerGroupExists = true;
             return;

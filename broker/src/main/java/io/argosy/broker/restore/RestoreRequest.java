@@ -53,7 +53,9 @@ public record RestoreRequest(String backupUrl, Optional<Instant> targetTime) {
         values.setProperty("from", backupUrl);
         targetTime.ifPresent(time -> values.setProperty("to", time.toString()));
         StringWriter text = new StringWriter();
-        values.store(text, "Written by 'argosy backup prepare-restore'. It has no effect after the promotion.");
+        values.store(
+                text,
+                "Written by 'argosy backup prepare-restore'. After the promotion, it only names the store of offloaded files.");
         Path temporary = dataDir.resolve(FILE_NAME + ".new");
         Files.writeString(
                 temporary,

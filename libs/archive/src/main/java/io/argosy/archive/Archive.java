@@ -15,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -347,12 +348,15 @@ public final class Archive {
      * @return the number of deleted objects
      */
     public int deleteExpiredHistory() throws IOException {
-        return deleteExpiredHistory(name -> false);
+        return deleteExpiredHistory(name -> false, () -> true);
     }
 
-    /** Like {@link #deleteExpiredHistory()}, but also keeps the files that the caller's state lists. */
-    public int deleteExpiredHistory(Predicate<String> isInUse) throws IOException {
-        return history().deleteGarbage(timelines().stream().map(Timeline::head).toList(), isInUse);
+    /**
+     * Like {@link #deleteExpiredHistory()}, but also keeps the files that the caller's state lists, and stops when the caller
+     * is no longer the writer.
+     */
+    public int deleteExpiredHistory(Predicate<String> isInUse, BooleanSupplier isWriter) throws IOException {
+        return history().deleteGarbage(timelines().stream().map(Timeline::head).toList(), isInUse, isWriter);
     }
 
     /**

@@ -190,7 +190,7 @@ public final class ArchiveScrubber {
     private ScrubStepResult verifyHistoryFile(String name, Checkpoint checkpoint) throws IOException {
         long bytes = HistoryObjects.storedBytesOf(name);
         try {
-            timeline.history().read(name);
+            timeline.history().read(name, block -> {});
             return new ScrubStepResult(bytes, Optional.empty(), false);
         } catch (DamagedObjectException damage) {
             requireJournalInStore();

@@ -359,7 +359,7 @@ final class ArchiveVerifier {
                 return timeline.history().checkSize(name, copies);
             }
             try {
-                timeline.history().read(name);
+                timeline.history().read(name, block -> {});
                 intactHistoryFiles.add(name);
                 return Optional.empty();
             } catch (DamagedObjectException e) {

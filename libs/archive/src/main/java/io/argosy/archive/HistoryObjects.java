@@ -8,12 +8,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -202,12 +204,14 @@ public final class HistoryObjects {
     /**
      * Deletes the files that no restore needs, and superseded copies under old keys. A restore needs the files that its
      * checkpoint lists, and those that its entries add. Uploads that no record covers yet have higher IDs than these, unless
-     * their timeline has no checkpoint yet.
+     * their timeline has no checkpoint yet. A later checkpoint lists only files that the oldest one of its timeline needs in
+     * one of these two ways, so its list is not read.
      *
      * @param heads all timelines that have not expired
      * @param isInUse tests whether the writer's own state lists a file, which then stays whatever the checkpoints say
+     * @param isWriter tests whether the caller may still delete. Its successor may regard another key as the newest
      */
-    int deleteGarbage(List<JournalHead> heads, Predicate<String> isInUse) throws IOException {
+    int deleteGarbage(List<JournalHead> heads, Predicate<String> isInUse, BooleanSupplier isWriter) throws IOException {
         List<JournalHead> open =
                 heads.stream().filter(head -> head.seal().isEmpty()).toList();
         if (open.isEmpty() || open.stream().anyMatch(head -> head.checkpoints().isEmpty())) {
@@ -218,17 +222,19 @@ public final class HistoryObjects {
             return 0;
         }
         long firstRequiredId = Long.MAX_VALUE;
-        Set<String> listed = new HashSet<>();
-        for (Checkpoint checkpoint : heads.stream()
-                .flatMap(head -> head.checkpoints().stream())
-                .distinct()
-                .toList()) {
-            // A sealed timeline can outlive the ancestor from which it has inherited a checkpoint.
-            if (heads.stream()
-                    .anyMatch(head -> checkpoint.manifest().key().startsWith(groupDirectory + head.timeline()))) {
+        Set<Checkpoint> oldestOfEachTimeline = new LinkedHashSet<>();
+        for (JournalHead head : heads) {
+            List<Checkpoint> checkpoints = head.checkpoints().stream()
+                    .filter(checkpoint -> isStoredByAny(heads, checkpoint))
+                    .toList();
+            for (Checkpoint checkpoint : checkpoints) {
                 firstRequiredId = Math.min(firstRequiredId, checkpoint.firstRequiredLogIndex());
-                listed.addAll(listedBy(checkpoint));
             }
+            checkpoints.stream().findFirst().ifPresent(oldestOfEachTimeline::add);
+        }
+        Set<String> listed = new HashSet<>();
+        for (Checkpoint checkpoint : oldestOfEachTimeline) {
+            listed.addAll(listedBy(checkpoint));
         }
         int deleted = 0;
         for (Map.Entry<String, List<ObjectStore.ListedObject>> file : stored.entrySet()) {
@@ -236,6 +242,9 @@ public final class HistoryObjects {
             boolean needed = idOf(name) >= firstRequiredId || listed.contains(name) || isInUse.test(name);
             if (!needed || (file.getValue().size() > 1 && isIntactUnderNewestKey(name))) {
                 for (ObjectStore.ListedObject copy : file.getValue()) {
+                    if (!isWriter.getAsBoolean()) {
+                        return deleted;
+                    }
                     if (!needed || !copy.key().equals(keyOf(name))) {
                         store.delete(copy.key());
                         deleted++;
@@ -246,9 +255,16 @@ public final class HistoryObjects {
         return deleted;
     }
 
+    /** A sealed timeline can outlive the ancestor from which it has inherited a checkpoint. */
+    private boolean isStoredByAny(List<JournalHead> heads, Checkpoint checkpoint) {
+        return heads.stream()
+                .anyMatch(head -> checkpoint.manifest().key().startsWith(groupDirectory + head.timeline()));
+    }
+
     private boolean isIntactUnderNewestKey(String name) throws IOException {
         try {
-            return store.find(keyOf(name)).isPresent();
+            store.read(keyOf(name), block -> {});
+            return true;
         } catch (DamagedObjectException e) {
             return false; // The other copy stands in for it.
         }

@@ -90,6 +90,7 @@ final class ArchiveSession {
 
     private volatile BackupStatus status;
     private volatile boolean isArchiving;
+    private volatile boolean hasRival;
 
     ArchiveSession(SessionContext context, BackupState initialState) {
         this.context = context;
@@ -137,6 +138,11 @@ final class ArchiveSession {
     /** Returns whether the session owns an open timeline. Callable from any thread. */
     boolean isArchiving() {
         return isArchiving;
+    }
+
+    /** Returns whether a copy of the data directories has continued the backup. Callable from any thread. */
+    boolean hasRival() {
+        return hasRival;
     }
 
     /** Uploads an offloaded file. The result is canceled unless the session is archiving. */
@@ -227,7 +233,7 @@ final class ArchiveSession {
             // this session ends as soon as the reset command is applied. If the session is still running after that,
             // the reset came from a copy of this broker group.
             runAfterLeadershipConfirmed(
-                    committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
+                    committedIndex -> onRivalFound("a copy of this broker group has reset the backup"));
         } else if (head.recordNumber() < progress.lastJournalRecordNumber()) {
             onDiverged("the journal ends at record " + head.recordNumber() + ", but record "
                     + progress.lastJournalRecordNumber() + " was written: the store has lost objects");
@@ -241,7 +247,7 @@ final class ArchiveSession {
                         if (matches) {
                             resumeAfter(head);
                         } else {
-                            onDiverged("entry " + head.lastPosition().index()
+                            onRivalFound("entry " + head.lastPosition().index()
                                     + " in the journal is not in this broker group's"
                                     + " log: a copy of its data directories writes to the same store, or the data"
                                     + " directories were replaced with older ones");
@@ -352,6 +358,11 @@ final class ArchiveSession {
         reporter = reporter.or(() -> Optional.of(new ProgressReporter(context, RecordBackupProgress.NO_TIMELINE)));
         reporter.orElseThrow().markChanged();
         phase = Phase.SEALED;
+    }
+
+    private void onRivalFound(String reason) {
+        hasRival = true;
+        onDiverged(reason);
     }
 
     private void onDiverged(String reason) {

@@ -271,6 +271,14 @@ public final class Archiver implements AutoCloseable {
         offloadingStatus = source;
     }
 
+    /** Returns the time from which another cluster may delete the objects of offloaded files; 0 if none can. */
+    long readableUntilMillis() {
+        BackupState state = observed.state;
+        boolean hasSuccessor = state.mode() == BackupState.Mode.TAKEN_OVER
+                || runningSession.filter(current -> current.session.hasRival()).isPresent();
+        return hasSuccessor ? state.earliestFileExpiryMillis() : state.originExpiryMillis();
+    }
+
     public BackupOffloadStore offloadStore() {
         return offloadStore;
     }
@@ -301,7 +309,8 @@ public final class Archiver implements AutoCloseable {
                     || dependencies.fence.mode().isFenced()) {
                 return false;
             }
-            dependencies.environment.settings().set(config);
+            // A reload does not change restore.from.
+            dependencies.environment.settings().updateAndGet(before -> config.withOrigin(before.originUrl()));
             return true;
         }
     }

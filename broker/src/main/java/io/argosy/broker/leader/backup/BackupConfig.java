@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param checkpointInterval the time between checkpoints of the state
  * @param bytesPerSecond the maximum upload rate; 0 for unlimited
  * @param scrubBytesPerSecond the maximum rate at which the leader downloads the backup to check it; 0 for never
+ * @param originUrl the store from which the broker group was restored. It is only read, for offloaded files that {@code url} lacks
  */
 public record BackupConfig(
         Optional<String> url,
@@ -25,7 +26,20 @@ public record BackupConfig(
         Duration checkpointInterval,
         long bytesPerSecond,
         S3 s3,
-        long scrubBytesPerSecond) {
+        long scrubBytesPerSecond,
+        Optional<String> originUrl) {
+
+    /** Creates settings without an origin. */
+    public BackupConfig(
+            Optional<String> url,
+            Optional<Path> keyFile,
+            Duration interval,
+            Duration checkpointInterval,
+            long bytesPerSecond,
+            S3 s3,
+            long scrubBytesPerSecond) {
+        this(url, keyFile, interval, checkpointInterval, bytesPerSecond, s3, scrubBytesPerSecond, Optional.empty());
+    }
 
     /** Creates settings with the default scrub rate. */
     public BackupConfig(
@@ -62,6 +76,11 @@ public record BackupConfig(
                 checkpointInterval,
                 0,
                 S3.DEFAULT);
+    }
+
+    public BackupConfig withOrigin(Optional<String> other) {
+        return new BackupConfig(
+                url, keyFile, interval, checkpointInterval, bytesPerSecond, s3, scrubBytesPerSecond, other);
     }
 
     public StoreOptions storeOptions() {

@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,12 +42,20 @@ public final class BackupControl {
      */
     public record Request(Action action, Duration restoreWindow, boolean acceptTwoPrimaries) {}
 
+    /** How long a repeated reset may use the listing that its first attempt has started. */
+    private static final Duration LISTING_AGE_MAX = Duration.ofMinutes(30);
+
+    private record Listing(CompletableFuture<Optional<String>> problem, long startNanos) {}
+
     private final Archiver archiver;
     private final Archiver.Dependencies dependencies;
     private final ScheduledTaskThread loop;
 
     /** Completes when the newest change has ended. Guarded by this. */
     private CompletableFuture<?> lastChange = completedFuture(true);
+
+    /** The check of the offloaded files whose result no operator has received. A large store takes longer than one request. */
+    private volatile @Nullable Listing unreportedListing;
 
     BackupControl(Archiver archiver, Archiver.Dependencies dependencies, ScheduledTaskThread loop) {
         this.archiver = archiver;
@@ -163,13 +172,26 @@ public final class BackupControl {
             }
             CompletableFuture<Optional<String>> checked = probeStore();
             if (request.action == Action.RESET) {
-                checked = checked.thenCompose(problem -> problem.isPresent()
-                        ? completedFuture(problem)
-                        : archiver.storeProbe().checkOffloadedFiles());
+                checked = checked.thenCompose(
+                        problem -> problem.isPresent() ? completedFuture(problem) : checkOffloadedFiles());
             }
             return withTimeout(checked)
                     .thenCompose(
                             problem -> problem.isPresent() ? rejectedByStore(problem.get()) : cancelHandOver(request));
+        }
+
+        private CompletableFuture<Optional<String>> checkOffloadedFiles() {
+            long nowNanos = dependencies.nanoClock().getAsLong();
+            Listing listing = unreportedListing;
+            if (listing == null || nowNanos - listing.startNanos > LISTING_AGE_MAX.toNanos()) {
+                listing = new Listing(archiver.storeProbe().checkOffloadedFiles(), nowNanos);
+                unreportedListing = listing;
+            }
+            return listing.problem.whenComplete((problem, failure) -> {
+                if (!timeout.isDone()) {
+                    unreportedListing = null;
+                }
+            });
         }
 
         private CompletableFuture<Outcome<Optional<String>>> cancelHandOver(Request request) {

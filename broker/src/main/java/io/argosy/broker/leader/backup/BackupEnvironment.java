@@ -5,6 +5,7 @@ import io.argosy.broker.leader.history.HistoryCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,6 +16,7 @@ import java.util.function.Supplier;
  * The store, files, threads and randomness that the backup uses. A server and the simulator provide different ones.
  *
  * @param settings the settings in effect; see {@link Archiver#replaceUnusedConfig}
+ * @param origin opens {@link BackupConfig#originUrl}, if there is one
  * @param checkpointDirectory a local directory for checkpoints during their upload; the backup may delete its contents
  * @param ioExecutor runs tasks that block on the store or the disk; it needs {@link #IO_THREADS} threads for full speed
  * @param yieldCpu blocks an I/O thread for a moment, to leave the CPU to the threads that serve clients
@@ -24,6 +26,7 @@ import java.util.function.Supplier;
 public record BackupEnvironment(
         AtomicReference<BackupConfig> settings,
         ArchiveOpener archive,
+        Optional<ArchiveOpener> origin,
         Snapshotter snapshots,
         Path checkpointDirectory,
         Executor ioExecutor,
@@ -51,12 +54,18 @@ public record BackupEnvironment(
         this(
                 new AtomicReference<>(config),
                 archive,
+                Optional.empty(),
                 snapshots,
                 checkpointDirectory,
                 ioExecutor,
                 yieldCpu,
                 recoveryEpoch,
                 ids);
+    }
+
+    public BackupEnvironment withOrigin(Optional<ArchiveOpener> other) {
+        return new BackupEnvironment(
+                settings, archive, other, snapshots, checkpointDirectory, ioExecutor, yieldCpu, recoveryEpoch, ids);
     }
 
     public BackupConfig config() {

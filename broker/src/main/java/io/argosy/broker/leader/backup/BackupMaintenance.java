@@ -204,7 +204,7 @@ final class BackupMaintenance {
                 expiryTask.run(
                         "delete expired timelines",
                         () -> archive.deleteExpiredTimelines(committedCutoffMillis)
-                                + archive.deleteExpiredHistory(this::isInManifest),
+                                + archive.deleteExpiredHistory(this::isInManifest, () -> !context.isClosed()),
                         objects -> {});
             }
         });

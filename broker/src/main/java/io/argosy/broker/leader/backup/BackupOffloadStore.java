@@ -77,6 +77,11 @@ public final class BackupOffloadStore implements OffloadStore {
         return failure == null || !uploads ? Optional.empty() : Optional.of(failure.cause);
     }
 
+    /** Returns the time from which another cluster may delete the objects of offloaded files; 0 if none can. */
+    public long readableUntilMillis() {
+        return archiver.readableUntilMillis();
+    }
+
     /** Describes a missing object and the messages in it, for operators. May block on the state store. */
     public String describeMissing(HistoryFileName name) {
         return new OffloadedObjects(dependencies).describe(name);

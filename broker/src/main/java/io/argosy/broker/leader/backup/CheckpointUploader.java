@@ -8,6 +8,7 @@ import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.MissingObjects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -111,11 +112,21 @@ final class CheckpointUploader {
             history.copyOffloaded(file.name(), new OffloadedObjects(context.dependencies));
             return file.name().sizeBytes();
         } catch (DamagedObjectException e) {
+            if (history.hasIntactCopy(file.name())) {
+                long bytes = history.upload(file.name());
+                missingObjects().remove(file.name());
+                log.warn("uploaded a damaged backup object again, from the cache: {}", e.getMessage());
+                return bytes;
+            }
             // No retry can bring the file back, and the other messages need the checkpoint. The status reports the
             // file.
             log.debug("a checkpoint lists a missing offloaded file cause={}", e.getMessage());
             return 0;
         }
+    }
+
+    private MissingObjects missingObjects() {
+        return context.dependencies.state().localHistory().missingObjects();
     }
 
     private boolean isDue(BackupProgress progress) {
@@ -149,7 +160,10 @@ final class CheckpointUploader {
                     directory, files.stream().map(HistoryFileName::toString).toList());
             Set<String> stored = files.isEmpty() ? Set.of() : history.objects().storedNames();
             Deque<HistoryFileName> filesToUpload = new ArrayDeque<>(files);
-            filesToUpload.removeIf(file -> stored.contains(file.toString()) && !knownDamage.contains(file.toString()));
+            // Reading a missing file again shows whether an operator has restored its object.
+            filesToUpload.removeIf(file -> stored.contains(file.toString())
+                    && !knownDamage.contains(file.toString())
+                    && missingObjects().causeOf(file).isEmpty());
             // Pieces that are already in the object store are normally skipped. If the backup is known to be damaged,
             // upload
             // all pieces again, because any of them may be affected.

@@ -26,9 +26,14 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
                 .filter(file -> file.state() == HistoryFile.State.LIVE || file.state() == HistoryFile.State.RETIRED);
     }
 
-    /** Does not block. */
+    /** Returns whether this replica has the file, possibly in its cache. Does not block. */
     boolean hasIntactCopy(HistoryFileName name) {
-        return state.localHistory().directory().hasIntact(name);
+        return directoryOf(name).hasIntact(name);
+    }
+
+    private HistoryDirectory directoryOf(HistoryFileName name) {
+        HistoryDirectory local = state.localHistory().directory();
+        return committedFile(name.id()).filter(HistoryFile::isOffloaded).isPresent() ? local.cache() : local;
     }
 
     /** Uploads a file unless the store has it, and returns the uploaded bytes. */
@@ -91,7 +96,7 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
         if (!hasIntactCopy(name)) {
             throw new IOException("this replica has no intact copy of history file " + name + " yet");
         }
-        HistoryDirectory directory = state.localHistory().directory();
+        HistoryDirectory directory = directoryOf(name);
         List<ByteBuffer> parts = partsOf(name, (position, length) -> directory.read(name, position, length));
         CRC32C checksum = new CRC32C();
         parts.forEach(checksum::update);

@@ -21,6 +21,8 @@ import java.util.UUID;
  * @param gaps the most recent gaps, oldest first
  * @param totalGapCount the number of gaps that the broker group has ever had
  * @param expirySuspendedUntilMillis nothing expires before this time, so that an operator can correct the window; 0 if never set
+ * @param originExpiryMillis in a copy, the time from which the original may delete the objects of the restored offloaded files; 0
+ *     in other broker groups, and once the copy's own backup has a checkpoint
  */
 public record BackupState(
         Mode mode,
@@ -32,7 +34,8 @@ public record BackupState(
         BackupProgress progress,
         List<Gap> gaps,
         long totalGapCount,
-        long expirySuspendedUntilMillis) {
+        long expirySuspendedUntilMillis,
+        long originExpiryMillis) {
 
     public static final Duration RESTORE_WINDOW_DEFAULT = Duration.ofDays(7);
 
@@ -45,6 +48,7 @@ public record BackupState(
             Optional.empty(),
             BackupProgress.NONE,
             List.of(),
+            0,
             0,
             0);
 
@@ -128,7 +132,40 @@ public record BackupState(
 
     BackupState withExpirySuspendedUntil(long next) {
         return new BackupState(
-                mode, restoreWindow, sinceMillis, startIndex, timeline, parent, progress, gaps, totalGapCount, next);
+                mode,
+                restoreWindow,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                progress,
+                gaps,
+                totalGapCount,
+                next,
+                originExpiryMillis);
+    }
+
+    /**
+     * Returns the time from which another cluster that continues this backup may delete the objects of today's live files. It
+     * drops a file after the last entry that both clusters share, and keeps the object for one window from then.
+     */
+    public long earliestFileExpiryMillis() {
+        return Math.max(progress.archivedMillis(), sinceMillis) + restoreWindow.toMillis();
+    }
+
+    BackupState withOriginExpiry(long next) {
+        return new BackupState(
+                mode,
+                restoreWindow,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                progress,
+                gaps,
+                totalGapCount,
+                expirySuspendedUntilMillis,
+                next);
     }
 
     BackupState withMode(Mode next) {
@@ -142,7 +179,8 @@ public record BackupState(
                 progress,
                 gaps,
                 totalGapCount,
-                expirySuspendedUntilMillis);
+                expirySuspendedUntilMillis,
+                originExpiryMillis);
     }
 
     BackupState withRestoreWindow(Duration next) {
@@ -156,7 +194,8 @@ public record BackupState(
                 progress,
                 gaps,
                 totalGapCount,
-                expirySuspendedUntilMillis);
+                expirySuspendedUntilMillis,
+                originExpiryMillis);
     }
 
     BackupState withStartIndex(long next) {
@@ -170,7 +209,8 @@ public record BackupState(
                 progress,
                 gaps,
                 totalGapCount,
-                expirySuspendedUntilMillis);
+                expirySuspendedUntilMillis,
+                originExpiryMillis);
     }
 
     BackupState withProgress(BackupProgress next) {
@@ -184,7 +224,8 @@ public record BackupState(
                 next,
                 gaps,
                 totalGapCount,
-                expirySuspendedUntilMillis);
+                expirySuspendedUntilMillis,
+                originExpiryMillis);
     }
 
     BackupState withGaps(List<Gap> next, long total) {
@@ -198,7 +239,8 @@ public record BackupState(
                 progress,
                 next,
                 total,
-                expirySuspendedUntilMillis);
+                expirySuspendedUntilMillis,
+                originExpiryMillis);
     }
 
     BackupState withTimeline(Optional<BackupTimeline> next, Optional<TimelineFork> from, long nowMillis) {
@@ -212,12 +254,17 @@ public record BackupState(
                 BackupProgress.NONE,
                 gaps,
                 totalGapCount,
-                expirySuspendedUntilMillis);
+                expirySuspendedUntilMillis,
+                originExpiryMillis);
     }
 
     byte[] encode() {
-        int optionalBytes = expirySuspendedUntilMillis != 0 ? 16 : startIndex != 0 ? 8 : 0;
-        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + optionalBytes;
+        long[] optionalFields = {startIndex, expirySuspendedUntilMillis, originExpiryMillis};
+        int optionalCount = optionalFields.length;
+        while (optionalCount > 0 && optionalFields[optionalCount - 1] == 0) {
+            optionalCount--;
+        }
+        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + 8 * optionalCount;
         ByteBuffer out = ByteBuffer.allocate(
                 bytes + (timeline.isPresent() ? BackupTimeline.ENCODED_BYTES : 0) + (parent.isPresent() ? 25 : 0));
         out.put(mode.code).putLong(restoreWindow.toMillis()).putLong(sinceMillis);
@@ -233,10 +280,10 @@ public record BackupState(
                 .putLong(gap.fromMillis)
                 .putLong(gap.lastDeletionMillis)
                 .putLong(gap.untilMillis));
-        if (out.hasRemaining()) {
-            out.putLong(startIndex);
+        for (int i = 0; i < optionalCount; i++) {
+            out.putLong(optionalFields[i]);
         }
-        return (out.hasRemaining() ? out.putLong(expirySuspendedUntilMillis) : out).array();
+        return out.array();
     }
 
     private static byte encodeBoolean(boolean set) {
@@ -260,7 +307,18 @@ public record BackupState(
         }
         long startIndex = in.hasRemaining() ? in.getLong() : 0;
         long graceUntilMillis = in.hasRemaining() ? in.getLong() : 0;
+        long originExpiryMillis = in.hasRemaining() ? in.getLong() : 0;
         return new BackupState(
-                mode, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
+                mode,
+                window,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                progress,
+                gaps,
+                gapsTotal,
+                graceUntilMillis,
+                originExpiryMillis);
     }
 }

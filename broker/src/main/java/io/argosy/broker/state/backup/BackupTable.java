@@ -176,6 +176,10 @@ public final class BackupTable implements CommandApplier {
                                 progress.checkpointMillis())
                         : gap)
                 .toList();
+        if (progress.checkpointIndex() > 0) {
+            // A checkpoint waits until the store has its offloaded files.
+            next = next.withOriginExpiry(0);
+        }
         return next.withProgress(progress).withGaps(gaps, state.totalGapCount());
     }
 
@@ -211,11 +215,14 @@ public final class BackupTable implements CommandApplier {
      *     an independent copy, whose backup is turned off
      */
     public void onRestored(Optional<TimelineFork> takenOver, long entryTimeMillis) {
+        long originExpiryMillis =
+                takenOver.isEmpty() && features.isOn(Feature.OFFLOADING) ? state.earliestFileExpiryMillis() : 0;
         // A restore to an earlier time can bring back a shorter window.
         state = (takenOver.isPresent()
                         ? withGracePeriod(state, entryTimeMillis).withMode(Mode.ON)
                         : disabledState(entryTimeMillis))
-                .withTimeline(Optional.empty(), takenOver, entryTimeMillis);
+                .withTimeline(Optional.empty(), takenOver, entryTimeMillis)
+                .withOriginExpiry(originExpiryMillis);
     }
 
     @Override

@@ -29,9 +29,12 @@
  * progress        66 + n  as in the BACKUP_PROGRESS command
  * gapsTotal            8
  * gaps        2 + 40 * n  count, then each: first index, last index, from, deleted at, restorable again at
- * startIndex           8  deleting entries up to this index is no gap; omitted if it and graceUntil are 0
- * graceUntil           8  nothing expires before this time (feature level 17); omitted if it is 0
+ * startIndex           8  deleting entries up to this index is no gap
+ * graceUntil           8  nothing expires before this time (feature level 17)
+ * originExpiry         8  the original of this copy may delete offloaded files from this time (feature level 23)
  * </pre>
+ *
+ * <p>Each of the last three fields is omitted if it and all later ones are 0.
  */
 @NullMarked
 package io.argosy.broker.state.backup;

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.InMemoryStore;
 import io.argosy.archive.ObjectStore;
 import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.leader.core.BackupFence;
@@ -47,6 +48,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
     final CommandProposer proposer;
     final Archiver archiver;
 
+    /** The store in {@link BackupConfig#originUrl}. */
+    final InMemoryStore origin = new InMemoryStore();
+
     /** Whether new I/O tasks never run. */
     boolean ioStalled;
 
@@ -89,24 +93,25 @@ final class ArchivingReplica implements ScheduledTaskThread {
         BackupFence fence = new BackupFence("g1", () -> state.backup().current().mode());
         proposer = new CommandProposer(raft, state.machine()::result, fence);
         BackupEnvironment environment = new BackupEnvironment(
-                config,
-                () -> new Archive(store, keys, "g1"),
-                target -> {
-                    long index = raft.status().appliedIndex();
-                    Files.writeString(
-                            Files.createDirectory(target).resolve("state"),
-                            snapshotsAreIdentical ? "state" : "state at " + index);
-                    return index;
-                },
-                directory,
-                task -> {
-                    if (!ioStalled) {
-                        execute(task);
-                    }
-                },
-                () -> uploadPauseCount++,
-                () -> recoveryEpoch,
-                UUID::randomUUID);
+                        config,
+                        () -> new Archive(store, keys, "g1"),
+                        target -> {
+                            long index = raft.status().appliedIndex();
+                            Files.writeString(
+                                    Files.createDirectory(target).resolve("state"),
+                                    snapshotsAreIdentical ? "state" : "state at " + index);
+                            return index;
+                        },
+                        directory,
+                        task -> {
+                            if (!ioStalled) {
+                                execute(task);
+                            }
+                        },
+                        () -> uploadPauseCount++,
+                        () -> recoveryEpoch,
+                        UUID::randomUUID)
+                .withOrigin(config.originUrl().map(url -> () -> new Archive(origin, keys, "g1")));
         LeadershipView leading = new LeadershipView() {
             @Override
             public View view() {

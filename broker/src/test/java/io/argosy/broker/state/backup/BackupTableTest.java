@@ -12,8 +12,11 @@ import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -190,5 +193,19 @@ final class BackupTableTest {
         assertThat(takenOver.timeline()).isEmpty();
         assertThat(takenOver.parent()).isEqualTo(end);
         assertThat(copy.mode()).isEqualTo(Mode.OFF);
+    }
+
+    @Test
+    void copyRecordsWhenTheOriginalMayDeleteItsFilesUntilItHasACheckpoint() {
+        enableBackup();
+        apply(new RaiseFeatureLevel(9_000, Feature.OFFLOADING.level()));
+        recordBackupProgress(9_000, 1, 2_000, 40);
+        long expiryMillis = 20_000 + BackupState.RESTORE_WINDOW_DEFAULT.toMillis();
+
+        assertThat(apply(new MarkRestored(90_000, 1, Optional.empty())).originExpiryMillis())
+                .isEqualTo(expiryMillis);
+        enableBackup();
+        assertThat(recordBackupProgress(90_000, 1, 50, 0).originExpiryMillis()).isEqualTo(expiryMillis);
+        assertThat(recordBackupProgress(90_000, 2, 50, 40).originExpiryMillis()).isZero();
     }
 }
