@@ -15,8 +15,11 @@ import io.argosy.archive.RestorePlan;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.log.HistoryFileName;
+import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryFile;
+import io.argosy.broker.state.history.HistoryManifest;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.raft.Membership;
@@ -73,6 +76,7 @@ final class BackupReplayer implements Closeable {
      *
      * @param lastKnownBackupEndIndex the last entry of the backup, as of the last time that it was readable
      * @param userSettings the users and permissions in the replayed state
+     * @param history empty if the replica has no state
      */
     record ReplayResult(
             Progress progress,
@@ -80,7 +84,24 @@ final class BackupReplayer implements Closeable {
             long lastKnownBackupEndIndex,
             Optional<ReplaceClusterSettings> userSettings,
             SalvageLoss salvageLoss,
-            SplitTransactionRisk splitRisk) {}
+            SplitTransactionRisk splitRisk,
+            Optional<ReplayedHistory> history) {}
+
+    /**
+     * The history files of the replayed state.
+     *
+     * @param storageLimitBytes the size that the original's replicas could hold; 0 if the state does not record it
+     * @param fileExpiry the time from which the original may delete the objects of these files
+     */
+    record ReplayedHistory(HistoryManifest manifest, long storageLimitBytes, Instant fileExpiry) {
+
+        static ReplayedHistory of(ReplicatedState state) {
+            return new ReplayedHistory(
+                    state.history().manifest(),
+                    state.history().storageLimitBytes(),
+                    Instant.ofEpochMilli(state.backup().current().earliestFileExpiryMillis()));
+        }
+    }
 
     /**
      * The size of the log with the history files, and of trimmed files whose space can be reclaimed.
@@ -169,6 +190,16 @@ final class BackupReplayer implements Closeable {
         }
     }
 
+    /** Describes the retained messages in the files, by queue. Waits for the current step. */
+    List<String> describeMessagesIn(List<HistoryFile> files) throws IOException {
+        lock.lock();
+        try {
+            return LostMessages.describeByQueue(List.of(), files, openStore().state());
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Replays one chunk, and returns the time until the next step is due. A failure is reported and retried. */
     Duration replayStep() {
         lock.lock();
@@ -222,7 +253,8 @@ final class BackupReplayer implements Closeable {
                     store.map(open -> SalvageLoss.of(
                                     file.record().getLostList(), history.lostFiles(open.state()), open.state()))
                             .orElse(SalvageLoss.NONE),
-                    store.map(open -> SplitTransactionRisk.of(open.state())).orElse(SplitTransactionRisk.NONE));
+                    store.map(open -> SplitTransactionRisk.of(open.state())).orElse(SplitTransactionRisk.NONE),
+                    store.map(open -> ReplayedHistory.of(open.state())));
         } finally {
             lock.unlock();
         }
@@ -587,6 +619,7 @@ final class BackupReplayer implements Closeable {
         if (result instanceof EntryReader.Finished) {
             reportProgress(RESTORE_STATE_READY, 100, "");
         } else if (result instanceof EntryReader.UpToDate) {
+            requireStoreOfOffloadedFiles();
             reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Sealed) {
             currentReplayPass = Optional.empty();
@@ -628,6 +661,20 @@ final class BackupReplayer implements Closeable {
 
     private void downloadHistoryFile(HistoryFileName name) throws IOException {
         history.download(followedTimeline.orElseThrow(), name, openStore().state());
+    }
+
+    /** An emptied store looks like one whose primary has stopped, but has also lost the offloaded messages. */
+    private void requireStoreOfOffloadedFiles() throws IOException {
+        if (offloadedFileCount() > 0
+                && !idleReason().isEmpty()
+                && !archive.open().history().hasTimelines()) {
+            throw new ArchiveException(config.backupUrl() + " no longer contains a backup of broker group " + group);
+        }
+    }
+
+    private int offloadedFileCount() {
+        return store.map(open -> open.state().history().manifest().fileSet().offloadedCount())
+                .orElse(0);
     }
 
     /** Returns why a standby at the end of the backup gets no more entries; empty if it does. */
@@ -700,11 +747,22 @@ final class BackupReplayer implements Closeable {
         }
         boolean damaged =
                 failure instanceof DamagedObjectException || failure.getCause() instanceof DamagedObjectException;
-        String reason = describeFailure(failure) + (damaged && !config.salvage() ? Salvage.OPERATOR_ADVICE : "");
+        String reason = offloadedFilesWarning()
+                + describeFailure(failure)
+                + (damaged && !config.salvage() ? Salvage.OPERATOR_ADVICE : "");
         if (failure instanceof RuntimeException && !reason.equals(progress.problem)) {
             log.warn("the replay failed", failure);
         }
         reportProgress(RESTORE_STATE_FAILED, progress.percent, reason);
+    }
+
+    /** Without offloading, a standby survives the loss of the store, so its operator must be told the difference. */
+    private String offloadedFilesWarning() {
+        int count = offloadedFileCount();
+        return count == 0
+                ? ""
+                : "only the store has the messages of " + count + " offloaded files, and a promotion cannot serve them"
+                        + " without it. The replay failed: ";
     }
 
     static String describeFailure(Exception failure) {

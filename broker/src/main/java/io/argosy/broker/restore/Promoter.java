@@ -18,6 +18,7 @@ import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.history.DropHistoryFile;
 import io.argosy.proto.v1.AcceptedLoss;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.CheckResult;
@@ -229,6 +230,8 @@ record Promoter(
         if (dependencies.config().salvage() || !lost.isEmpty()) {
             commands.addAll(Salvage.postSalvageCommands(checked.replayResult().salvageLoss(), nowMillis));
         }
+        checked.lostOffloadedFiles()
+                .forEach(missing -> commands.add(new DropHistoryFile(nowMillis, missing.id(), true)));
         if (checked.newerUserSettings().isPresent()) {
             commands.addAll(commandsToInstallUsers(
                     checked.replayResult().userSettings(),

@@ -12,10 +12,12 @@ import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.restore.BackupReplayer.ReplayResult;
+import io.argosy.broker.restore.BackupReplayer.ReplayedHistory;
 import io.argosy.broker.restore.RestorePeers.Inspection;
 import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.proto.v1.CheckResult;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.InspectStandbyRequest;
@@ -39,6 +41,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One run of all checks that precede a promotion. The checks change nothing, except that a take-over writes and deletes
@@ -48,12 +52,19 @@ final class PromotionChecks {
 
     static final String REPLAY_CHECK_NAME = "replay";
     static final String TRANSACTIONS_CHECK_NAME = "transactions";
+    static final String OFFLOADED_FILES_CHECK_NAME = "offloaded-files";
+
+    private static final Logger log = LoggerFactory.getLogger(PromotionChecks.class);
+
+    /** A promotion has one command for each file that a salvage drops, and must fit into one request. */
+    private static final int SALVAGED_FILES_MAX = 10_000;
 
     /**
      * The report, and the checked values from which the promotion is built.
      *
      * @param backup empty if the backup is unreadable
      * @param newerUserSettings the users and permissions that replace the replayed ones
+     * @param lostOffloadedFiles the files whose messages a salvage lets consumers skip
      * @param nowMillis the time on which the replicas agree
      */
     record Result(
@@ -62,6 +73,7 @@ final class PromotionChecks {
             LogPosition logEnd,
             Optional<BackupView> backup,
             Optional<ReplaceClusterSettings> newerUserSettings,
+            List<HistoryFile> lostOffloadedFiles,
             long nowMillis) {}
 
     private final RestoringReplica.Dependencies dependencies;
@@ -81,6 +93,7 @@ final class PromotionChecks {
     private Optional<BackupView> backup = Optional.empty();
     private Optional<IOException> backupFailure = Optional.empty();
     private Optional<ReplaceClusterSettings> newerUserSettings = Optional.empty();
+    private List<HistoryFile> lostOffloadedFiles = List.of();
     private LogPosition logEnd;
 
     /** @param memberStates the responses of the other replicas that take part in this restore */
@@ -137,8 +150,13 @@ final class PromotionChecks {
                 restoreTime.isPresent() && restoreTime.get().getLoss().isEmpty();
         addTransactionsCheck(report, reachesTarget ? config.targetTime().orElseThrow() : logEnd.time());
         checkSalvageLoss().ifPresent(check -> report.addChecks(check.setName("salvage")));
+        ReplayedHistory history = replayResult.history().orElse(null);
+        if (history != null && history.manifest().fileSet().offloadedCount() > 0) {
+            report.addChecks(checkOffloadedFiles(history).setName(OFFLOADED_FILES_CHECK_NAME));
+        }
         restoreTime.ifPresent(check -> report.addChecks(check.setName("restore-time")));
-        return new Result(report.build(), replayResult, logEnd, backup, newerUserSettings, nowMillis());
+        return new Result(
+                report.build(), replayResult, logEnd, backup, newerUserSettings, lostOffloadedFiles, nowMillis());
     }
 
     private boolean hasReplayFailed() {
@@ -442,6 +460,44 @@ final class PromotionChecks {
                         : dataLossResult(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
     }
 
+    private PromotionCheck.Builder checkOffloadedFiles(ReplayedHistory history) throws IOException {
+        UnreachableFiles unreachable = UnreachableFiles.find(history.manifest(), dependencies);
+        List<String> queues = unreachable.files().isEmpty()
+                ? List.of()
+                : inspector.replayer().describeMessagesIn(unreachable.files());
+        if (queues.isEmpty()) {
+            return passedCheck("the store has all offloaded messages" + dependenceOnOrigin(history));
+        }
+        queues.forEach(queue -> log.warn("a promotion cannot serve the offloaded messages of {}", queue));
+        boolean isLost = unreachable.storeProblems().isEmpty();
+        if (isLost && config.salvage() && unreachable.files().size() <= SALVAGED_FILES_MAX) {
+            lostOffloadedFiles = unreachable.files();
+        }
+        return dataLossResult(
+                PromotionLoss.OFFLOADED_MESSAGES,
+                unreachable.files().size() + " offloaded files are "
+                        + (isLost
+                                ? "missing from the store"
+                                : "unreachable (" + String.join("; ", unreachable.storeProblems()) + ")")
+                        + ". "
+                        + (lostOffloadedFiles.isEmpty()
+                                ? "Until the files are back or 'argosy topic truncate' has passed them, consumers stop at"
+                                : "Consumers skip")
+                        + " these messages: "
+                        + LostMessages.join(queues, dependencies.raft().self().value()));
+    }
+
+    private String dependenceOnOrigin(ReplayedHistory history) {
+        if (!request.getTakeOver()) {
+            return ". The copy reads them from restore.from, which must stay set on all replicas. The original may"
+                    + " delete them from " + history.fileExpiry() + " on; 'argosy backup offload off' or"
+                    + " 'argosy backup enable' makes the copy independent";
+        }
+        return dependencies.separateBackupArchive().isEmpty()
+                ? ""
+                : ". Keep restore.from set until 'argosy backup status' shows archiving, because they are copied to backup.url";
+    }
+
     /**
      * Adds nothing for a hand-over, and for a cluster with one broker group.
      *
@@ -492,6 +548,42 @@ final class PromotionChecks {
                         .mapToLong(ReplicaFacts::getLogBytes)
                         .max()
                         .orElseThrow();
+        if (replayResult
+                .history()
+                .filter(history -> history.manifest().offloading().enabled())
+                .isPresent()) {
+            return checkSpaceWithOffloading(logBytes);
+        }
+        // After offloading was turned off, the remaining files are moved to the replicas.
+        return checkSpaceFor(logBytes + offloadedBytes());
+    }
+
+    private long offloadedBytes() {
+        return replayResult
+                .history()
+                .map(history -> history.manifest().fileSet().offloadedBytes())
+                .orElse(0L);
+    }
+
+    /** With offloading, full disks delete nothing. */
+    private PromotionCheck.Builder checkSpaceWithOffloading(long localBytes) {
+        String local =
+                "the replicas store " + formatMebibytes(localBytes) + ", and their size limit deletes no messages";
+        if (localBytes < THRESHOLDS.full() * smallestCapacityBytes()) {
+            return passedCheck(local);
+        }
+        return passedCheck(local + ". A replica is full, so sends may be rejected until "
+                + (request.getTakeOver() ? "the log is offloaded" : "it has more space or the copy has a backup"));
+    }
+
+    private long smallestCapacityBytes() {
+        return replicas.values().stream()
+                .mapToLong(ReplicaFacts::getCapacityBytes)
+                .min()
+                .orElseThrow();
+    }
+
+    private PromotionCheck.Builder checkSpaceFor(long logBytes) {
         long neededBytes = (long) (logBytes / THRESHOLDS.reclaim()) + 1;
         List<String> remedies = new ArrayList<>();
         replicas.forEach((id, facts) -> {
@@ -504,28 +596,36 @@ final class PromotionChecks {
                                         + " more free disk space"));
             }
         });
-        String log = "the log of " + formatMebibytes(logBytes);
+        String size = "the log of " + formatMebibytes(logBytes);
         if (remedies.isEmpty()) {
-            return passedCheck(log + " is below the size at which retention deletes messages");
+            return passedCheck(size + " is below the size at which retention deletes messages");
         }
         if (isOversizedOnlyByDeletedMessages(logBytes)) {
-            return passedCheck(log + " includes deleted messages, and the retained ones fit");
+            return passedCheck(size + " includes deleted messages, and the retained ones fit");
+        }
+        if (hasStorageLimitOfOriginal()) {
+            return passedCheck(size + " is near the storage limit. No replica has a lower limit than the original, so"
+                    + " retention deletes only the messages that the original would delete");
         }
         var check = dataLossResult(
                 PromotionLoss.OLDEST_MESSAGES,
-                log + " is so full that retention deletes the oldest messages at once, even unread ones: "
+                size + " is so full that retention deletes the oldest messages at once, even unread ones: "
                         + String.join("; ", remedies));
         return isOversizedOnlyByTrimmedEntries(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
     }
 
+    /** An original cuts only after its messages have passed the threshold of the other rules, so its backup can end above it. */
+    private boolean hasStorageLimitOfOriginal() {
+        long limitBytes =
+                replayResult.history().map(ReplayedHistory::storageLimitBytes).orElse(0L);
+        return limitBytes > 0 && smallestCapacityBytes() >= limitBytes;
+    }
+
     /** With history files, deleted messages can keep a healthy primary above the threshold for long. */
     private boolean isOversizedOnlyByDeletedMessages(long logBytes) {
-        long capacityBytes = replicas.values().stream()
-                .mapToLong(ReplicaFacts::getCapacityBytes)
-                .min()
-                .orElseThrow();
-        long unreplayedBytes =
-                Math.max(0, logBytes - inspector.replayer().logSize().bytes());
+        long capacityBytes = smallestCapacityBytes();
+        long unreplayedBytes = Math.max(
+                0, logBytes - offloadedBytes() - inspector.replayer().logSize().bytes());
         // A fuller storage may lack the space to rewrite its history files.
         return logBytes < THRESHOLDS.nearlyFull() * capacityBytes
                 && inspector

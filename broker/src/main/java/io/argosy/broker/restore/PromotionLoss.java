@@ -16,6 +16,8 @@ public enum PromotionLoss {
     RESTORE_TIMES,
     /** The messages in corrupt objects, which a salvage has skipped. */
     DAMAGED_MESSAGES,
+    /** The messages in offloaded files that the store lacks, or whose store is unreachable. */
+    OFFLOADED_MESSAGES,
     /** The atomicity of the Kafka transactions that this broker group has shared with others. */
     SPLIT_TRANSACTIONS;
 

@@ -48,6 +48,7 @@ public final class PromotionReports {
         return report.getChecksList().stream()
                 .filter(check -> check.getResult() == CheckResult.CHECK_RESULT_ACCEPTED
                         || check.getName().equals(PromotionChecks.TRANSACTIONS_CHECK_NAME)
+                        || check.getName().equals(PromotionChecks.OFFLOADED_FILES_CHECK_NAME)
                         || check.getName().equals(PromotionChecks.REPLAY_CHECK_NAME))
                 .map(check -> (check.getLoss().isEmpty() ? "" : "accepted loss " + check.getLoss() + ": ")
                         + check.getDetail())

@@ -81,6 +81,11 @@ public final class RestoringReplica implements Closeable {
             LongSupplier nanoClock,
             RandomGenerator random) {
 
+        /** Returns the backup in {@code backup.url}, unless that is {@code restore.from}. */
+        Optional<ArchiveOpener> separateBackupArchive() {
+            return backupArchive.filter(own -> !own.equals(archive));
+        }
+
         UUID newUuid() {
             return new UUID(random.nextLong(), random.nextLong());
         }

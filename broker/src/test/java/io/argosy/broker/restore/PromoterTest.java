@@ -19,6 +19,7 @@ import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.archive.TimelineOwner;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -31,7 +32,13 @@ import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.AddHistoryFile;
+import io.argosy.broker.state.history.CommitHistoryFiles;
 import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.HistoryExtent;
+import io.argosy.broker.state.history.Offloading;
+import io.argosy.broker.state.history.SetOffloading;
+import io.argosy.broker.state.history.SetStorageLimit;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.transaction.BranchCommand;
 import io.argosy.broker.state.transaction.TransactionCommand;
@@ -121,6 +128,9 @@ final class PromoterTest {
     private InMemoryStore backupStore = store;
     private Optional<BackupReplayer> startedReplayer = Optional.empty();
     private Optional<Instant> restoreTime = Optional.empty();
+    private boolean salvage;
+    private long movedIndex;
+    private int offloadedMessageCount;
 
     @BeforeEach
     void writeBackup() throws IOException {
@@ -248,7 +258,7 @@ final class PromoterTest {
                 RaftConfig.ElectionTiming.DEFAULT,
                 RaftConfig.ReplicationLimits.DEFAULT,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
-        RestoreConfig config = new RestoreConfig("file:/backup", restoreTime, timeline);
+        RestoreConfig config = new RestoreConfig("file:/backup", restoreTime, timeline, salvage);
         ArchiveOpener opener = () -> new Archive(store, ArchiveKeys.NONE, "g1");
         FileSystemDisk disk = new FileSystemDisk();
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
@@ -689,6 +699,184 @@ final class PromoterTest {
 
         capacityBytes = logBytes * 100 / 79;
         assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(6);
+    }
+
+    /** A primary cuts only after it has passed the threshold, and its backup can end before that cut. */
+    @Test
+    void standbyWithThePrimarysStorageLimitIsPromotedHoweverFullItIs() throws Exception {
+        createTopic();
+        appendMessage(1 << 20);
+        Promoter promoter = startStandby(Optional.empty());
+        long limitBytes = replayer().logSize().bytes() * 100 / 88;
+        appendCommand(new SetStorageLimit(START_MILLIS, limitBytes));
+        capacityBytes = limitBytes - 1;
+        assertRejected(promoter, TAKE_OVER_REQUEST, "free-space");
+
+        capacityBytes = limitBytes;
+
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getWarning()).isEmpty();
+    }
+
+    private void createTopic() {
+        appendCommand(new RaiseFeatureLevel(START_MILLIS, Feature.LEVEL_SUPPORTED));
+        appendCommand(new CreateTopic(START_MILLIS, "orders", 1, Duration.ofDays(3)));
+    }
+
+    private long appendMessage(int bytes) {
+        return appendCommand(new PublishBatch.Builder(1, 0, START_MILLIS, PublishBatch.ClientHash.NONE, 1, bytes)
+                        .add(ByteBuffer.allocate(bytes), 0, bytes, offloadedMessageCount)
+                        .build())
+                .index();
+    }
+
+    /** Offloads files with one message each, and returns the keys of their objects. */
+    private List<String> offloadFiles(int count, int fileBytes) throws IOException {
+        if (offloadedMessageCount == 0) {
+            createTopic();
+            appendCommand(new SetOffloading(START_MILLIS, new Offloading(true, 0, 0)));
+        }
+        List<String> keys = new ArrayList<>();
+        ByteBuffer content = ByteBuffer.allocate(fileBytes);
+        for (int i = 0; i < count; i++) {
+            long index = appendMessage(2);
+            long offset = offloadedMessageCount++;
+            var extent = new HistoryExtent(
+                    1,
+                    0,
+                    offset,
+                    offset + 1,
+                    index,
+                    index,
+                    START_MILLIS,
+                    START_MILLIS,
+                    0,
+                    offset * fileBytes,
+                    fileBytes,
+                    fileBytes,
+                    0,
+                    1,
+                    0);
+            var name = new HistoryFileName(index + 1, fileBytes, LogEntry.crcOf(content));
+            appendCommand(new AddHistoryFile(START_MILLIS, fileBytes, name.checksum(), 0, List.of(extent), true));
+            archive.history().upload(name.toString(), List.of(content));
+            appendCommand(new CommitHistoryFiles(
+                    START_MILLIS, 0, movedIndex, index, List.of(name.id()), List.of(), Optional.empty()));
+            movedIndex = index;
+            keys.add(objectKeyContaining(name.toString()));
+        }
+        return keys;
+    }
+
+    @Test
+    void promotionReadsNoOffloadedFileAndNeedsNoSpaceForIt() throws Exception {
+        offloadFiles(3, 1 << 20);
+        store.setFaults((operation, key) -> operation == InMemoryStore.Operation.GET && key.contains("/history/")
+                ? Fault.DROP_REQUEST
+                : Fault.NONE);
+        Promoter promoter = startStandby(Optional.empty());
+        capacityBytes = replayer().logSize().bytes();
+
+        assertThat(PromotionReports.operatorNotices(promoter.dryRunPromotion(COPY_REQUEST)))
+                .anyMatch(text -> text.contains("restore.from, which must stay set"));
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getWarning()).isEmpty();
+    }
+
+    @Test
+    void filesThatAreStillOffloadedNeedSpaceOnceOffloadingIsOff() throws Exception {
+        offloadFiles(3, 1 << 20);
+        appendCommand(new SetOffloading(START_MILLIS, Offloading.OFF));
+        Promoter promoter = startStandby(Optional.empty());
+        capacityBytes = 2 * replayer().logSize().bytes();
+
+        assertRejected(promoter, COPY_REQUEST, "free-space", "--accept-loss oldest-messages");
+    }
+
+    @Test
+    void promotionNamesTheRetainedOffsetsOfMissingObjects() throws Exception {
+        List<String> keys = offloadFiles(6, 100);
+        appendCommand(new DeleteBefore(START_MILLIS, List.of(new DeleteBefore.StartOffset(1, 0, 1))));
+        Promoter promoter = startStandby(Optional.empty());
+        store.delete(keys.get(0));
+        assertThat(PromotionReports.describeFailures(promoter.dryRunPromotion(COPY_REQUEST)))
+                .as("its message is deleted")
+                .isEmpty();
+
+        store.delete(keys.get(2));
+        store.overwrite(keys.get(3), new byte[1]);
+        store.delete(keys.get(5));
+
+        assertRejected(promoter, COPY_REQUEST, "--accept-loss offloaded-messages");
+        Promotion promotion = takeOverAcceptingLoss(
+                promoter, PromotionLoss.OFFLOADED_MESSAGES, "topic orders queue 0: offsets 2 to 3, offset 5");
+        assertThat(droppedFileCount(promotion)).as("the objects may come back").isZero();
+    }
+
+    private static long droppedFileCount(Promotion promotion) {
+        return promotion.getCommandsList().stream()
+                .filter(command -> Command.kindOf(command.asReadOnlyByteBuffer()) == Command.Kind.DROP_FILE)
+                .count();
+    }
+
+    @Test
+    void takeOverListsTheOffloadedFilesAgainAfterTheSeal() throws Exception {
+        List<String> keys = offloadFiles(2, 100);
+        Promoter promoter = startStandby(Optional.empty());
+        runBeforeTimelineSeal(() -> store.delete(keys.get(0)));
+
+        assertThatThrownBy(() -> promoter.promote(TAKE_OVER_REQUEST, OPERATOR))
+                .hasMessageContainingAll("offloaded-files", "offset 0", "the primary is fenced");
+    }
+
+    @Test
+    void standbyWhoseStoreIsLostSaysSoAndACopyMustAcceptTheLoss() throws Exception {
+        offloadFiles(2, 100);
+        Promoter promoter = startStandby(Optional.empty());
+        store.setFaults((operation, key) -> Fault.DROP_REQUEST);
+        replay();
+        assertThat(replayer().progress().problem()).contains("only the store has the messages of 2 offloaded files");
+        assertRejected(promoter, COPY_REQUEST, "are unreachable", "injected fault", "offsets 0 to 1");
+
+        store.setFaults(FaultPolicy.NONE);
+        replay();
+        for (String key : store.keys()) {
+            store.delete(key);
+        }
+        nowMillis += HOUR;
+        replay();
+
+        assertThat(replayer().progress().problem()).contains("2 offloaded files", "no longer contains a backup");
+        assertRejected(promoter, COPY_REQUEST, "--accept-loss offloaded-messages");
+        assertThat(promoter.promote(withAcceptedLoss(COPY_REQUEST, PromotionLoss.OFFLOADED_MESSAGES), OPERATOR)
+                        .getWarning())
+                .contains("offsets 0 to 1");
+    }
+
+    @Test
+    void objectsInTheStandbysOwnStoreAreNoLoss() throws Exception {
+        String key = offloadFiles(1, 100).get(0);
+        backupStore = new InMemoryStore();
+        backupStore.overwrite(key, store.get(key, 0, 1 << 20).orElseThrow());
+        store.delete(key);
+
+        assertThat(startStandby(Optional.empty())
+                        .promote(TAKE_OVER_REQUEST, OPERATOR)
+                        .getWarning())
+                .isEmpty();
+    }
+
+    @Test
+    void salvageSkipsMissingOffloadedFilesButNotUnreachableOnes() throws Exception {
+        store.delete(offloadFiles(2, 100).get(1));
+        salvage = true;
+        Promoter promoter = startStandby(Optional.empty());
+        store.setFaults((operation, key) -> key.contains("/history/") ? Fault.DROP_REQUEST : Fault.NONE);
+        assertRejected(promoter, COPY_REQUEST, "consumers stop at");
+        store.setFaults(FaultPolicy.NONE);
+
+        Promotion promotion = takeOverAcceptingLoss(
+                promoter, PromotionLoss.OFFLOADED_MESSAGES, "skip these messages: topic orders queue 0: offset 1");
+
+        assertThat(droppedFileCount(promotion)).isOne();
     }
 
     @Test
