@@ -177,6 +177,7 @@ final class OffloadedRestoreClusterTest {
     }
 
     @Test
+    @LongRun
     void takeOverDownloadsNoOffloadedFileAndServesMoreThanItsDisk() throws Exception {
         offload(DISK_BYTES * 5 / 4);
         BrokerConfig config = configWith(Optional.of(primary.store));
