@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -495,6 +496,49 @@ final class ShareGroupsTest extends GrowingCluster {
         assertThat(runOk("g1", "consume sought --group sought --count 1").out()).contains("wanted");
 
         assertThat(runForJson("group describe sought").get("lag").asLong()).isZero();
+    }
+
+    @Test
+    @Order(1)
+    void queuesThatASeekOmitsStartAtTheLatestMessageForPullConsumers() throws Exception {
+        createTopic("pulled --queues 2 --broker-group g1");
+        runOk("g1", "group create pulled --from latest");
+        runOk("g1", "produce pulled --queue 0 -m wanted");
+        runOk("g1", "produce pulled --queue 1 -m old");
+
+        runOk("g1", "group seek pulled pulled --queue 0 --to-offset 0 --broker-group g1");
+
+        try (var client = client("g1");
+                var consumer = client.pullConsumer("pulled").build()) {
+            consumer.assignTopic("pulled");
+            assertThat(consumer.assigned()).map(consumer::position).containsExactlyInAnyOrder(0L, 1L);
+            assertThat(consumer.poll(TestClusters.TIMEOUT))
+                    .map(message -> new String(message.body(), UTF_8))
+                    .containsExactly("wanted");
+        }
+    }
+
+    @Test
+    @Order(1)
+    void formerGroupOfOffsetCommittingConsumersCanBePausedInEveryBrokerGroup() throws Exception {
+        create("switched");
+        send("switched", "job", 0, 1, 2);
+        try (var committing = new KafkaConsumer<>(
+                settings("group.id", "switched"), new StringDeserializer(), new StringDeserializer())) {
+            committing.subscribe(List.of("switched"));
+            await().pollInSameThread()
+                    .until(() -> committing.poll(POLL).isEmpty()
+                            && !committing.assignment().isEmpty());
+            committing.assignment().forEach(committing::position);
+            committing.commitSync();
+        }
+
+        try (var consumer = subscribe("switched", List.of("switched"))) {
+            awaitAssignment(consumer, "switched", 3);
+
+            runOk("g1", "group alter switched --from latest");
+            runOk("g1", "group pause switched --for 1h --reason maintenance");
+        }
     }
 
     @Test

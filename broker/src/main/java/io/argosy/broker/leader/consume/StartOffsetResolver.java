@@ -10,6 +10,7 @@ import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange.PullCommitted;
+import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AuthenticationResult;
@@ -53,12 +54,13 @@ public final class StartOffsetResolver {
     /**
      * Commits the current end of every queue as the consumer group's start position, and then runs the action on a
      * worker thread. Commits only if the consumer group starts at the latest message and has never read the topic. All
-     * queues are committed at once, so any queue without an offset must have been added to the topic later.
+     * queues are committed at once, so any queue without an offset must have been added to the topic later. A queue
+     * whose offset was reset keeps it.
      */
     void commitIfStartingAtLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
                 || !shared.deliverySettings().startsAtLatest(group)
-                || shared.dependencies().groupTable().hasPosition(group, topic.topicId())) {
+                || shared.dependencies().groupTable().hasTopicStart(group, topic.topicId())) {
             action.run();
             return;
         }
@@ -83,10 +85,16 @@ public final class StartOffsetResolver {
         if (shared.progress().rejectIfOverloaded(completion)) {
             return;
         }
-        if (!shared.dependencies().groupTable().hasPosition(key.group(), key.topicId()) && proposedKeys.add(key)) {
+        ConsumerGroupTable groupTable = shared.dependencies().groupTable();
+        if (!groupTable.hasTopicStart(key.group(), key.topicId()) && proposedKeys.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
-                replicator.enqueueUrgently(
-                        new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
+                var queue = new GroupQueueKey(key.group(), key.topicId(), queueId);
+                if (groupTable
+                        .copyProgress(queue)
+                        .filter(QueueProgress::hasPosition)
+                        .isEmpty()) {
+                    replicator.enqueueUrgently(queue, new PullCommitted(starts.get(queueId)));
+                }
             }
             replicator.onCommit(outcome -> proposedKeys.remove(key));
         }
@@ -135,7 +143,7 @@ public final class StartOffsetResolver {
                     .topics()
                     .topic(name)
                     .filter(topic -> startsAtLatest || topic.rejectsWhenFull())
-                    .filter(topic -> !shared.dependencies().groupTable().hasPosition(group, topic.topicId())
+                    .filter(topic -> !shared.dependencies().groupTable().hasTopicStart(group, topic.topicId())
                             && shared.groups().verdict(ConsumerKind.LEASE, group, name) == Verdict.ADMIT)
                     .filter(topic -> fitsQuota(user, group))
                     .ifPresent(topic -> {

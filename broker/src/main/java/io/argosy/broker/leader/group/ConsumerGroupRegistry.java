@@ -316,7 +316,11 @@ public final class ConsumerGroupRegistry {
         return consumeModes.isShareGroup(group, groupTable.groupId(group));
     }
 
+    /** A share group no longer counts as read by Kafka consumers that commit offsets, even where no share consumer fetches. */
     public void setShareGroup(Caller caller, String group, boolean isShareGroup) {
+        if (isShareGroup) {
+            consumeModes.setKafka(caller.identity().user(), group, false);
+        }
         consumeModes.setShareGroup(caller.identity().user(), group, groupTable.groupId(group), isShareGroup);
     }
 

@@ -535,6 +535,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return lookup.queuesOf(name, topicId).values().stream().anyMatch(queue -> queue.progress.hasPosition());
     }
 
+    /** Like {@link #hasPosition}, but a reset that has omitted queues of an unread topic does not count. */
+    public synchronized boolean hasTopicStart(String name, int topicId) {
+        return lookup.queuesOf(name, topicId).values().stream().anyMatch(queue -> queue.progress.fixesTopicStart());
+    }
+
     private synchronized void storeFilters(StoreConsumerFilters command) {
         AppliedGroup group = groups.get(command.group());
         if (group != null && topicExists.test(command.topicId())) {
