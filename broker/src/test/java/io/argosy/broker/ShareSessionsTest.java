@@ -13,6 +13,7 @@ import static io.argosy.broker.ShareTestSession.rangesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -146,6 +148,75 @@ final class ShareSessionsTest {
             assertThat(next.acquire(10)).containsExactly("1-1#2");
             next.acknowledge(1, 1, ACCEPT);
             assertThat(next.acquire(10)).containsExactly("2-2#1");
+        }
+    }
+
+    @Test
+    void onlyAttemptIsDeliveredAlone() {
+        configure(1, Duration.ZERO);
+        store(3);
+        try (var session = open("a")) {
+            assertThat(session.acquire(10)).containsExactly("0-0#1");
+            assertThat(session.acquireNow(10)).isEmpty();
+            session.acknowledge(0, 0, ACCEPT);
+            assertThat(session.acquire(10)).containsExactly("1-1#1");
+        }
+    }
+
+    @Test
+    void changedLimitDecidesWhichWaitingRecordsHaveTheirLastAttempt() {
+        store(3);
+        try (var session = open("a")) {
+            session.acquire(3);
+            session.acknowledge(0, 2, RELEASE);
+            assertThat(session.acquire(1)).containsExactly("0-0#2");
+            session.acknowledge(0, 0, ACCEPT);
+
+            configure(2, Duration.ZERO);
+            assertThat(session.acquire(10)).containsExactly("1-1#2");
+
+            configure(3, Duration.ZERO);
+            session.acknowledge(1, 1, ACCEPT);
+            store(1);
+            assertThat(session.acquire(10)).containsExactly("2-2#2", "3-3#1");
+        }
+    }
+
+    @Test
+    void leaderThatShutsDownSpendsNoAttempt() {
+        store(1);
+        int former = cluster.awaitLeader();
+        try (var before = open("a")) {
+            before.acquire(1);
+            before.acknowledge(0, 0, RENEW); // Commits the lease.
+
+            cluster.stopBroker(former);
+            cluster.startBroker(former);
+        }
+        try (var after = open("a")) {
+            assertThat(after.acquire(1)).containsExactly("0-0#1");
+        }
+    }
+
+    @Test
+    void connectionIsNotIdleDuringALongLock(@TempDir Path own) throws Exception {
+        var skippedNanos = new AtomicLong();
+        try (var single = LocalCluster.start(own, () -> System.nanoTime() + skippedNanos.get(), ProduceLimits.DEFAULT);
+                var idle = KafkaFetchTest.connect(single.broker(1))) {
+            Broker broker = single.broker(1);
+            idle.call(new ApiVersionsRequestData(), 0);
+            Uuid jobs = createTopic(broker, "jobs");
+            var longLock = ConsumerGroupSettings.NONE.ackTimeout(Optional.of(Duration.ofHours(1)));
+            commit(broker, new ConfigureConsumerGroup(0, "workers", longLock));
+            publish(broker, "jobs", 0, TestRecordBatch.of("job"));
+            try (var busy = new ShareTestSession(broker, "workers", "a", jobs)) {
+                assertThat(busy.acquire(1)).containsExactly("0-0#1");
+
+                skippedNanos.addAndGet(Duration.ofMinutes(11).toNanos());
+
+                assertThat(idle.isClosedByBroker()).isTrue();
+                assertThat(busy.acknowledge(0, 0, ACCEPT)).isEqualTo(Errors.NONE);
+            }
         }
     }
 

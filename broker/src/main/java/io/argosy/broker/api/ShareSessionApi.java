@@ -22,7 +22,7 @@ public interface ShareSessionApi {
     Session openSession(Caller caller, String group, String memberId, String clientName);
 
     /** One member's requests to this replica. A request may start only after the previous one has ended. */
-    interface Session extends AutoCloseable {
+    interface Session {
 
         /**
          * Applies the acknowledgements, and then waits until it can lease messages or the time is up. It completes after the
@@ -32,9 +32,16 @@ public interface ShareSessionApi {
          */
         Runnable fetch(CallContext context, Request request, Sink sink, Completion<Result> completion);
 
-        /** Releases the unacknowledged messages, each of which spends a delivery attempt. */
-        @Override
-        void close();
+        /** Releases the unacknowledged messages. */
+        void close(ClosedBy closedBy);
+    }
+
+    /** The side that has caused the end of a session. */
+    enum ClosedBy {
+        /** Each unacknowledged message spends a delivery attempt. */
+        CONSUMER,
+        /** The replica shuts down. As after a change of the leader, no attempt is spent. */
+        BROKER
     }
 
     /** The decision of a consumer about a message. */

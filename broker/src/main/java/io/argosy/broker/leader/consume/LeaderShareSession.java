@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ShareSessionApi;
+import io.argosy.broker.api.ShareSessionApi.ClosedBy;
 import io.argosy.broker.api.ShareSessionApi.Request;
 import io.argosy.broker.api.ShareSessionApi.Result;
 import io.argosy.broker.api.ShareSessionApi.Sink;
@@ -69,7 +70,7 @@ final class LeaderShareSession implements ShareSessionApi.Session {
         ShareHolder current = holder;
         if (current == null || !term.shareHolders().isOpen(current)) {
             // The member's earlier connection can be broken without this replica having noticed.
-            term.shareHolders().find(group, clientId).ifPresent(this::release);
+            term.shareHolders().find(group, clientId).ifPresent(earlier -> release(earlier, ClosedBy.CONSUMER));
             current = new ShareHolder(group, clientId, term.nextUniqueLeaseNonce());
             holder = current;
             term.shareHolders().add(current);
@@ -85,24 +86,24 @@ final class LeaderShareSession implements ShareSessionApi.Session {
     }
 
     @Override
-    public void close() {
+    public void close(ClosedBy closedBy) {
         closed = true;
         reader.close();
         service.shared().loop().execute(() -> {
             if (holder != null && term.shareHolders().isOpen(holder)) {
-                release(holder);
+                release(holder, closedBy);
             }
         });
     }
 
-    private void release(ShareHolder ended) {
+    private void release(ShareHolder ended, ClosedBy closedBy) {
         term.shareHolders().remove(ended);
         term.consumerCrashTracker().onDisconnected(clientId);
         clients.removeKafkaMember(clientId, DepartureKind.GRACEFUL);
         for (ActiveSubscription active : List.copyOf(term.subscriptions())) {
             if (active.key.group().equals(group) && term.findOpen(active.key).isPresent()) {
                 active.subscription.leases.shareLeases.releaseAll(
-                        ended, service.shared().nowMillis());
+                        ended, closedBy, service.shared().nowMillis());
                 active.subscription.releaseClient(clientId, service.shared().nowMillis());
                 active.wake();
             }

@@ -7,6 +7,7 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -57,7 +58,14 @@ public record DeliverySettingsResolver(
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. */
     public boolean isLastAttempt(String group, int attempt) {
-        return limitsDeliveryAttempts() && attempt >= groupTable.settings(group).effectiveDeliveryAttempts();
+        return attempt >= attemptsMax(group).orElse(Integer.MAX_VALUE);
+    }
+
+    /** Returns the consumer group's limit; empty while attempts are not limited. */
+    OptionalInt attemptsMax(String group) {
+        return limitsDeliveryAttempts()
+                ? OptionalInt.of(groupTable.settings(group).effectiveDeliveryAttempts())
+                : OptionalInt.empty();
     }
 
     /** See {@link FailingConsumerBackoff}. */

@@ -28,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -802,8 +803,8 @@ public final class LeaderSubscriptions {
         }
 
         @Override
-        public boolean isLastAttempt(int attempt) {
-            return !isDeadLetterTopic && deliverySettings.isLastAttempt(group, attempt);
+        public OptionalInt attemptsMax() {
+            return isDeadLetterTopic ? OptionalInt.empty() : deliverySettings.attemptsMax(group);
         }
 
         @Override

@@ -12,7 +12,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -64,7 +66,13 @@ public final class LeaseTable {
     /** Decides when a message has used up its delivery attempts, and dead-letters it. */
     interface AttemptLimit {
 
-        boolean isLastAttempt(int attempt);
+        /** Returns the current limit; empty if messages are retried forever. */
+        OptionalInt attemptsMax();
+
+        default boolean isLastAttempt(int attempt) {
+            OptionalInt limit = attemptsMax();
+            return limit.isPresent() && attempt >= limit.getAsInt();
+        }
 
         /** Starts dead-lettering the message, which stays hidden until {@link #onDlqMoveCompleted}. */
         void onAttemptsExhausted(GroupQueueKey queue, long offset, Lease lease, String reason);
@@ -319,6 +327,16 @@ public final class LeaseTable {
         }
     }
 
+    /** Returns the messages that wait for redelivery, and whose next attempt is the last, by offset. */
+    NavigableMap<Long, UnackedRange> lastAttemptsOf(QueueDeliveryState queue) {
+        return queue.lastAttempts.under(attemptLimit.attemptsMax());
+    }
+
+    /** Returns whether every delivery is a last attempt. */
+    boolean allowsOneAttempt() {
+        return attemptLimit.isLastAttempt(1);
+    }
+
     private void requeue(UnackedRange delivery) {
         endLease(delivery, UnackedRange.State.AWAITING_RETRY);
         delivery.resendCount = 0;
@@ -326,11 +344,8 @@ public final class LeaseTable {
             delivery.queue.poisonMessageDetector.waitingSuspects.add(delivery);
         } else {
             delivery.queue.redeliverable.put(delivery.offset, delivery);
-            int attempts = delivery.lease.attempt();
-            if (attempts > 0 && attemptLimit.isLastAttempt(attempts + 1)) {
-                delivery.queue.lastAttempts.put(delivery.offset, delivery);
-            }
         }
+        delivery.queue.lastAttempts.add(delivery);
         delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblockMessageGroupOf(delivery.offset));
         listener.onRedeliverable(delivery);
     }
@@ -927,7 +942,7 @@ public final class LeaseTable {
         addToConsumer(delivery, -delivery.count());
         if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
-            delivery.queue.lastAttempts.remove(delivery.offset);
+            delivery.queue.lastAttempts.remove(delivery);
             delivery.queue.poisonMessageDetector.waitingSuspects.remove(delivery);
         }
         index.remove(delivery);

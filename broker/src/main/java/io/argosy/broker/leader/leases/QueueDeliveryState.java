@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The leader's in-memory delivery state for one consumer group in one queue. It has the group's progress, including
@@ -23,8 +24,8 @@ public final class QueueDeliveryState {
 
     /** The messages that wait for redelivery, except {@link PoisonMessageDetector#waitingSuspects}. */
     final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
-    /** The part of {@link #redeliverable} that has failed before, and whose next attempt is the last. */
-    final NavigableMap<Long, UnackedRange> lastAttempts = new TreeMap<>();
+
+    final LastAttemptIndex lastAttempts = new LastAttemptIndex(this::waitingForRedelivery);
     /** The part of {@link #deliveries} in the state {@link UnackedRange.State#EXPIRED}. */
     final NavigableMap<Long, UnackedRange> expired = new TreeMap<>();
     /**
@@ -88,6 +89,10 @@ public final class QueueDeliveryState {
                                 || isReservedExpired(offset),
                         groupBytes))
                 : Optional.empty();
+    }
+
+    private Stream<UnackedRange> waitingForRedelivery() {
+        return Stream.concat(redeliverable.values().stream(), poisonMessageDetector.waitingSuspects.stream());
     }
 
     /** Returns the first range of delivered, unacknowledged messages that overlaps [from, end). */

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.leader.leases.SubscriptionDispatcher.LastAttempts;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher.LeaseRequest;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
@@ -15,8 +16,11 @@ record QueueLeaser(LeaseTable leases, SubscriptionFilters filters, MessageExpiry
 
     /** Leases messages of a queue that is not FIFO. */
     void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
-        if (request.lastAttempts() == SubscriptionDispatcher.LastAttempts.ONLY) {
-            redeliverInOrder(queue, queue.lastAttempts, offset -> true, request, batch);
+        if (request.lastAttempts() == LastAttempts.EXCLUDED && leases.allowsOneAttempt()) {
+            return;
+        }
+        if (request.lastAttempts() == LastAttempts.ONLY && !leases.allowsOneAttempt()) {
+            redeliverInOrder(queue, leases.lastAttemptsOf(queue), offset -> true, request, batch);
         } else if (request.filter().matchesAll()) {
             leaseUnfiltered(queue, redelivery, request, batch);
         } else {
@@ -136,10 +140,12 @@ record QueueLeaser(LeaseTable leases, SubscriptionFilters filters, MessageExpiry
 
     /** Redelivers at most one suspected poison message, and then the other waiting messages, lowest offset first. */
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
-        redeliverSuspect(queue, wanted, request, batch);
-        LongPredicate selected = request.lastAttempts() == SubscriptionDispatcher.LastAttempts.EXCLUDED
-                ? wanted.and(offset -> !queue.lastAttempts.containsKey(offset))
-                : wanted;
+        LongPredicate selected = wanted;
+        if (request.lastAttempts() == LastAttempts.EXCLUDED) {
+            Map<Long, UnackedRange> excluded = leases.lastAttemptsOf(queue);
+            selected = wanted.and(offset -> !excluded.containsKey(offset));
+        }
+        redeliverSuspect(queue, selected, request, batch);
         redeliverInOrder(queue, queue.redeliverable, selected, request, batch);
     }
 

@@ -9,7 +9,7 @@ import java.util.function.IntToLongFunction;
 
 /**
  * Ends and renews the leases that share consumers hold in one consumer group and topic (docs/adr/0149). As in Kafka, each
- * delivery spends an attempt, unless a change of the leader has ended it. Runs on the event loop.
+ * delivery spends an attempt, unless a change or shutdown of the leader has ended it. Runs on the event loop.
  */
 public final class ShareLeaseAdjuster {
 
@@ -79,7 +79,7 @@ public final class ShareLeaseAdjuster {
 
     /** A message of a dead-letter queue is only acknowledged, because its copy could be delivered and rejected forever. */
     private void reject(UnackedRange range, long nowMillis) {
-        if (attemptLimit.isLastAttempt(Integer.MAX_VALUE)) {
+        if (attemptLimit.attemptsMax().isPresent()) {
             leases.lease(range, range.lease.asRejected(nowMillis));
         } else {
             accept(range);
@@ -87,11 +87,13 @@ public final class ShareLeaseAdjuster {
     }
 
     /** Ends the leases of a session that has closed. */
-    public void releaseAll(ShareHolder holder, long nowMillis) {
+    public void releaseAll(ShareHolder holder, ShareSessionApi.ClosedBy closedBy, long nowMillis) {
         leases.adjustForClockJump(nowMillis);
         endAttempts(
                 index.unexpiredRanges(range -> holder.holds(range.lease)),
-                DeliveryFailureKind.CONSUMER_DIED,
+                closedBy == ShareSessionApi.ClosedBy.CONSUMER
+                        ? DeliveryFailureKind.CONSUMER_DIED
+                        : DeliveryFailureKind.RESPONSE_LOST,
                 afterDeparture(nowMillis));
     }
 

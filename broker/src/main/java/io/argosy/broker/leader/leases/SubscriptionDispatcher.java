@@ -81,7 +81,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Whether a request gets the messages that have failed before, and are dead-lettered if they fail again. */
+    /** Whether a request gets the messages that are dead-lettered if this delivery fails. */
     public enum LastAttempts {
         INCLUDED,
         EXCLUDED,
@@ -181,8 +181,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Returns whether one of the queues has a message for {@link LastAttempts#ONLY}. */
     public boolean hasLastAttempt(IntPredicate queueIds) {
+        boolean allowsOneAttempt = leases.allowsOneAttempt();
         for (QueueDeliveryState queue : readyQueues) {
-            if (!queue.lastAttempts.isEmpty() && queueIds.test(queue.key.queueId())) {
+            if (queueIds.test(queue.key.queueId())
+                    && (allowsOneAttempt || !leases.lastAttemptsOf(queue).isEmpty())) {
                 return true;
             }
         }

@@ -11,6 +11,7 @@ import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.KnownClient;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -131,6 +132,17 @@ final class KafkaCall<R> {
 
     ClientConnection connection() {
         return owner.client;
+    }
+
+    /** @param action gets whether the connection has ended because this replica shuts down */
+    void onDisconnected(Consumer<Boolean> action) {
+        KafkaConnection connection = owner; // The action must not keep this call in memory.
+        connection.client.onClosed(() -> action.accept(connection.isClosedByShutdown()));
+    }
+
+    /** Lets the connection be idle for at least this long from now on. */
+    void extendIdleTimeout(Duration timeout) {
+        owner.extendIdleTimeout(timeout);
     }
 
     /** Returns the connection's only instance of the type. */

@@ -20,6 +20,7 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -79,9 +80,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private final Optional<String> portRejection;
     private final AtomicBoolean wakeScheduled = new AtomicBoolean();
     private final AtomicInteger requestCount = new AtomicInteger();
+    private final AtomicLong idleTimeoutNanos = new AtomicLong(IDLE_TIMEOUT_NANOS);
     private volatile @Nullable ChannelHandlerContext context;
     private volatile boolean busy;
     private volatile boolean closing;
+    private volatile boolean closedByShutdown;
     private volatile boolean inputEnded;
     private volatile boolean closesAfterRequest;
 
@@ -471,9 +474,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         } else if (unwrittenResponses > 0 && now - progressNanos >= FRAME_TIMEOUT_NANOS) {
             reject(CloseCause.SLOW_CLIENT, "the client did not read a response within 30 s");
             closeNow();
-        } else if (!busy && now - progressNanos >= IDLE_TIMEOUT_NANOS) {
+        } else if (!busy && now - progressNanos >= idleTimeoutNanos.get()) {
             closing = true;
         }
+    }
+
+    void extendIdleTimeout(Duration timeout) {
+        idleTimeoutNanos.accumulateAndGet(timeout.toNanos(), Math::max);
     }
 
     private void reject(CloseCause cause, String reason) {
@@ -485,8 +492,15 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
 
     @Override
     public void closeGracefully() {
+        if (!closing && !inputEnded) {
+            closedByShutdown = true;
+        }
         closing = true;
         wake();
+    }
+
+    boolean isClosedByShutdown() {
+        return closedByShutdown;
     }
 
     private void closeWhenDrained() {

@@ -236,6 +236,7 @@ final class ShareExchange implements Completion<ShareSessionApi.Result>, ShareSe
     @Override
     public void complete(ShareSessionApi.Result result) {
         lockDuration = result.lockDuration();
+        call.extendIdleTimeout(lockDuration); // A consumer sends nothing while it processes its records.
         Map<QueueName, OutgoingBytes> records = takeRecords();
         try {
             topics.forEach((topicId, partitions) -> {

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.kafka;
 
 import io.argosy.broker.api.ShareSessionApi;
+import io.argosy.broker.api.ShareSessionApi.ClosedBy;
 import io.argosy.server.listener.ByteBudget;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -41,7 +42,7 @@ final class ShareSession {
     static ShareSession of(KafkaCall<?> call) {
         return call.connectionState(ShareSession.class, () -> {
             var session = new ShareSession();
-            call.connection().onClosed(session::onDisconnected);
+            call.onDisconnected(isShutdown -> session.onDisconnected(isShutdown ? ClosedBy.BROKER : ClosedBy.CONSUMER));
             return session;
         });
     }
@@ -129,9 +130,13 @@ final class ShareSession {
         return copy;
     }
 
-    synchronized void close() {
+    void close() {
+        close(ClosedBy.CONSUMER);
+    }
+
+    private synchronized void close(ClosedBy closedBy) {
         if (member != null) {
-            member.leases.close();
+            member.leases.close(closedBy);
             member.memory.release(reservedBytes);
         }
         member = null;
@@ -139,8 +144,8 @@ final class ShareSession {
         partitions.clear();
     }
 
-    private synchronized void onDisconnected() {
+    private synchronized void onDisconnected(ClosedBy closedBy) {
         isDisconnected = true;
-        close();
+        close(closedBy);
     }
 }

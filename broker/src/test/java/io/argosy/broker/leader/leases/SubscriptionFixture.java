@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** The dependencies of a {@link SubscriptionDispatcher} without a broker: no filters or expiry, and unlimited attempts. */
 abstract class SubscriptionFixture
@@ -111,8 +112,8 @@ abstract class SubscriptionFixture
     }
 
     @Override
-    public boolean isLastAttempt(int attempt) {
-        return false;
+    public OptionalInt attemptsMax() {
+        return OptionalInt.empty();
     }
 
     @Override

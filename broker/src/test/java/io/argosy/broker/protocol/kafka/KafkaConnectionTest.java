@@ -338,6 +338,41 @@ class KafkaConnectionTest {
     }
 
     @Test
+    void handlerCanExtendTheIdleTimeout() throws Exception {
+        client.send(produce(1), 11);
+        var call = produces.take();
+        call.extendIdleTimeout(Duration.ofHours(1));
+        call.respond(PRODUCED);
+        client.receive();
+        settle(call);
+        timers.advance(Duration.ofMinutes(59));
+        settle(call);
+        ping();
+        settle(call);
+        timers.advance(Duration.ofHours(1));
+        assertThat(client.isClosedByBroker()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void handlerLearnsWhetherAShutdownHasClosedTheConnection(boolean shutsDown) throws Exception {
+        client.send(produce(1), 11);
+        var call = produces.take();
+        var isShutdown = new CompletableFuture<Boolean>();
+        call.onDisconnected(isShutdown::complete);
+        call.respond(PRODUCED);
+        client.receive();
+
+        if (shutsDown) {
+            server.shutdown();
+        } else {
+            socket.close();
+        }
+
+        assertThat(isShutdown.get()).isEqualTo(shutsDown);
+    }
+
+    @Test
     void closingPortAnswersWaitingRequestsAndThenCloses() throws Exception {
         client.send(new FetchRequestData(), 12);
         var call = fetches.take();
