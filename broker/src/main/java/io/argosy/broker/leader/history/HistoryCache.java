@@ -37,13 +37,24 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(HistoryCache.class);
 
-    public static final int DOWNLOADS_MAX = 4;
+    /** Readers and reading ahead have their own limits, so that a reader never waits for a file that nobody needs yet. */
+    private static final int AWAITED_DOWNLOADS_MAX = 4;
+
+    private static final int READ_AHEAD_DOWNLOADS_MAX = 2;
+
+    public static final int DOWNLOADS_MAX = AWAITED_DOWNLOADS_MAX + READ_AHEAD_DOWNLOADS_MAX;
 
     /** In a cache of fewer files, reading ahead would evict the files that are being read. */
     private static final int READ_AHEAD_FILES_MIN = 4;
 
     /** The interval at which waiting requests look for space, or for the end of their backoff. */
     private static final long POLL_MILLIS = 50;
+
+    /** After so long without a read, the readers of a waiting request are woken. Those that still wait then read again. */
+    private static final long RENEWAL_NANOS = Duration.ofSeconds(2).toNanos();
+
+    /** After so long without a read, a waiting request ends. Its file would occupy the cache for a reader that has left. */
+    private static final long ABANDONED_NANOS = Duration.ofSeconds(10).toNanos();
 
     private static final long BACKOFF_NANOS_MIN = Duration.ofMillis(100).toNanos();
     private static final long BACKOFF_NANOS_MAX = Duration.ofSeconds(5).toNanos();
@@ -55,14 +66,24 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     private static final class Request {
         final HistoryFileName name;
         final int topicId;
-        final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        volatile CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        volatile long lastReadNanos;
 
         /** False while the file is only read ahead. */
         volatile boolean isAwaited;
 
+        boolean startedAsReadAhead;
+
         Request(HistoryFileName name, int topicId) {
             this.name = name;
             this.topicId = topicId;
+        }
+
+        /** Makes the readers try again. The request keeps its place. */
+        void wakeReaders() {
+            CompletableFuture<Boolean> previous = ended;
+            ended = new CompletableFuture<>();
+            previous.complete(true);
         }
     }
 
@@ -145,6 +166,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         var created = new Request(name, topicId);
         Request earlier = requests.putIfAbsent(name, created);
         Request request = earlier == null ? created : earlier;
+        request.lastReadNanos = nanoClock.getAsLong();
         if (isAwaited) {
             request.isAwaited = true;
         }
@@ -189,17 +211,12 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
 
     private void startDownloads() {
         cancelPoll.run();
-        for (Request request : List.copyOf(waiting)) {
-            if (directory.hasIntact(request.name) || !state.history().manifest().isLive(request.name)) {
-                failures.remove(request.name);
-                end(request);
-            }
-        }
-        while (running.size() < DOWNLOADS_MAX) {
-            Request next = nextRequest().orElse(null);
+        List.copyOf(waiting).forEach(this::endIfUnneeded);
+        while (true) {
+            Request next = nextRequest().filter(this::hasFreeSlot).orElse(null);
             if (next == null) {
                 break;
-            } else if (makeRoom(next.name.sizeBytes())) {
+            } else if (next.isAwaited ? makeRoom(next.name.sizeBytes()) : makeRoomToReadAhead(next.name)) {
                 start(next);
             } else if (next.isAwaited) {
                 break;
@@ -212,6 +229,26 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
         } else if (running.isEmpty()) {
             lastTurnByTopicId.clear();
         }
+    }
+
+    private void endIfUnneeded(Request request) {
+        long idleNanos = nanoClock.getAsLong() - request.lastReadNanos;
+        if (directory.hasIntact(request.name) || !state.history().manifest().isLive(request.name)) {
+            failures.remove(request.name);
+            end(request);
+        } else if (idleNanos >= ABANDONED_NANOS) {
+            end(request);
+        } else if (idleNanos >= RENEWAL_NANOS) {
+            request.wakeReaders();
+        }
+    }
+
+    private boolean hasFreeSlot(Request request) {
+        long readAheadCount =
+                running.stream().filter(each -> each.startedAsReadAhead).count();
+        return request.isAwaited
+                ? running.size() - readAheadCount < AWAITED_DOWNLOADS_MAX
+                : readAheadCount < READ_AHEAD_DOWNLOADS_MAX;
     }
 
     /** Returns the oldest request of the topic whose turn it is. A waiting reader precedes all reading ahead. */
@@ -233,24 +270,42 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
 
     /** Evicts files until so many more bytes fit, and returns whether they do. One file always fits, however small the limit is. */
     private boolean makeRoom(long bytes) {
-        long wantedBytes = bytes
-                + running.stream()
-                        .mapToLong(request -> request.name.sizeBytes())
-                        .sum();
-        if (directory.sizeBytes() + wantedBytes <= limitBytes) {
+        if (bytes <= freeBytes()) {
             return true;
         }
-        // A job still needs its staged files.
-        List<HistoryFileName> copies =
-                directory.names().stream().filter(name -> !isStaged(name)).toList();
+        List<HistoryFileName> copies = idleCopies();
         List<HistoryFileName> evictable = eviction.evictable(copies);
         for (HistoryFileName name : evictable) {
             delete(name);
-            if (directory.sizeBytes() + wantedBytes <= limitBytes) {
+            if (bytes <= freeBytes()) {
                 return true;
             }
         }
         return running.isEmpty() && evictable.size() == copies.size();
+    }
+
+    /** Like {@link #makeRoom}, but evicts nothing unless there is also space for the next file of a reader. */
+    private boolean makeRoomToReadAhead(HistoryFileName name) {
+        long evictableBytes = eviction.evictable(idleCopies()).stream()
+                .mapToLong(HistoryFileName::sizeBytes)
+                .sum();
+        return 2L * name.sizeBytes() <= freeBytes() + evictableBytes && makeRoom(name.sizeBytes());
+    }
+
+    /** Returns the space that is left once the running downloads have ended. The file of one may have arrived already. */
+    private long freeBytes() {
+        long arrivingBytes = running.stream()
+                .filter(request -> !directory.hasIntact(request.name))
+                .mapToLong(request -> request.name.sizeBytes())
+                .sum();
+        return limitBytes - directory.sizeBytes() - arrivingBytes;
+    }
+
+    /** Omits the staged files, which a job still needs, and those whose download has not ended, which are not protected yet. */
+    private List<HistoryFileName> idleCopies() {
+        return directory.names().stream()
+                .filter(name -> !isStaged(name) && running.stream().noneMatch(request -> request.name.equals(name)))
+                .toList();
     }
 
     private boolean isStaged(HistoryFileName name) {
@@ -270,6 +325,7 @@ public final class HistoryCache implements OffloadedFileCache, AutoCloseable {
     private void start(Request request) {
         waiting.remove(request);
         running.add(request);
+        request.startedAsReadAhead = !request.isAwaited;
         lastTurnByTopicId.put(request.topicId, ++turnCount);
         delete(request.name); // A corrupt copy may be there.
         var unused = store.download(request.name)

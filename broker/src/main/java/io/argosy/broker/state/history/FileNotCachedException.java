@@ -20,8 +20,8 @@ public final class FileNotCachedException extends CorruptEntryException {
     }
 
     /**
-     * Returns a future of whether the next attempt to download the file succeeds. It completes normally, on any thread. Each call returns
-     * a new one, which the caller may complete to end its own wait.
+     * Returns a future that completes when the caller should read again, with false if an attempt to download the file has failed. It
+     * completes normally, on any thread. Each call returns a new one, which the caller may complete to end its own wait.
      */
     public CompletableFuture<Boolean> download() {
         return download.copy();
