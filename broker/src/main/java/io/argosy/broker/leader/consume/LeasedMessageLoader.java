@@ -152,7 +152,14 @@ final class LeasedMessageLoader {
         bytes = bytesNow;
         messageCount = countNow;
         loadedMessages.add(together);
-        return together.size() == own.size() && (together.isEmpty() || !isOversized(together.get(0)));
+        return together.size() == own.size()
+                && (together.isEmpty() || (!isOversized(together.get(0)) && reachesEndOf(slice, together)));
+    }
+
+    /** A read ends early before an unreadable file. Later ranges must not overtake the rest, which may be of the same message group. */
+    private static boolean reachesEndOf(LeasedRange slice, List<StoredMessages> messages) {
+        StoredMessages last = messages.get(messages.size() - 1);
+        return last.offset() + last.count() >= slice.firstOffset() + slice.count();
     }
 
     private boolean findGaps(LeasedRange slice, List<? extends StoredMessages> messages) {

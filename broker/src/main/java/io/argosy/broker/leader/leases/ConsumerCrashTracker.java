@@ -149,6 +149,15 @@ public final class ConsumerCrashTracker {
 
     /** Records an ack or nack, which proves that the range is no poison message. */
     void onAckOrNack(String clientId, UnackedRange range) {
+        endPoisonMessageTest(clientId, range);
+    }
+
+    /** A suspect that was never sent, as during its download, must not keep the consumer from getting it. */
+    void onLeaseUndone(String clientId, UnackedRange range) {
+        endPoisonMessageTest(clientId, range);
+    }
+
+    private void endPoisonMessageTest(String clientId, UnackedRange range) {
         ConsumerState consumer = consumer(clientId);
         if (consumer.suspectedPoisonMessage.filter(range::equals).isPresent()) {
             consumer.suspectedPoisonMessage = Optional.empty();

@@ -176,6 +176,10 @@ public final class LeaderSubscriptions {
 
         /** Leases nothing from a queue until the download of its next messages has ended. The other queues are served meanwhile. */
         public void awaitDownload(int queueId, FileNotCachedException miss) {
+            // Each wait ends with another read. Several waits per queue would multiply with each failed download.
+            if (subscription.awaitsDownload(queueId)) {
+                return;
+            }
             subscription.setAwaitsDownload(queueId, true);
             var unused = miss.download()
                     .thenRunAsync(

@@ -391,6 +391,7 @@ public final class LeaseTable {
                 requeue(known);
             }
             consumerCrashTracker.onNotHeld(delivered.clientId(), 1);
+            consumerCrashTracker.onLeaseUndone(delivered.clientId(), known);
         }
         listener.onQueueMayHaveMessages(queue);
     }

@@ -9,6 +9,7 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.server.session.ClientKey;
 import java.util.ArrayDeque;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -108,6 +109,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final Optional<PriorityOrder> priorityOrder;
 
     private final Deque<QueueDeliveryState> readyQueues = new ArrayDeque<>();
+
+    private final BitSet queueIdsAwaitingDownload = new BitSet();
 
     /** The user of the most recent receive request, who is charged for this dispatcher's memory. */
     private String userChargedForMemory = "";
@@ -297,7 +300,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
         for (int turns = readyQueues.size(); turns > 0 && batch.messageCount() < request.messagesMax; turns--) {
             QueueDeliveryState queue = readyQueues.pollFirst();
-            if (!request.queues.test(queue.key.queueId())) {
+            if (!request.queues.test(queue.key.queueId()) || (byPriority && isBelowADownload(queue))) {
                 readyQueues.addLast(queue);
                 continue;
             }
@@ -341,10 +344,20 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         onQueueMayHaveMessages(leases.queue(queueId));
     }
 
+    /** Returns whether a higher priority level waits for a download. Its messages must be delivered first. */
+    private boolean isBelowADownload(QueueDeliveryState queue) {
+        return queueIdsAwaitingDownload.nextSetBit(queue.key.queueId() + 1) >= 0;
+    }
+
+    boolean awaitsDownload(int queueId) {
+        return leases.queue(queueId).awaitsDownload;
+    }
+
     /** Suspends delivery from a queue during a download, or resumes it. */
     void setAwaitsDownload(int queueId, boolean awaits) {
         QueueDeliveryState queue = leases.queue(queueId);
         queue.awaitsDownload = awaits;
+        queueIdsAwaitingDownload.set(queueId, awaits);
         if (!awaits) {
             onQueueMayHaveMessages(queue);
         }
