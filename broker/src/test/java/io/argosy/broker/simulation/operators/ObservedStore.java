@@ -2,11 +2,17 @@ package io.argosy.broker.simulation.operators;
 
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.MissingKeyException;
 import io.argosy.archive.ObjectContent;
 import io.argosy.archive.ObjectStore;
+import io.argosy.archive.Timeline;
+import io.argosy.broker.log.HistoryFileName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,8 +24,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** An object store that records uploads and seals from the requests that it receives, without the archive's readers. */
 final class ObservedStore {
@@ -115,13 +123,51 @@ final class ObservedStore {
         }
     }
 
+    /** Returns a file unless its object is missing, damaged, or under a key that the key file lacks. */
+    Optional<ByteBuffer> readHistoryFile(HistoryFileName name) {
+        try {
+            return Optional.of(openDirectly(simulation.keys).history().read(name.toString()));
+        } catch (DamagedObjectException | MissingKeyException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Map<UUID, JournalHead> heads() {
+        try {
+            return openDirectly(simulation.keys).timelines().stream()
+                    .map(Timeline::head)
+                    .collect(Collectors.toMap(JournalHead::timeline, head -> head));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Runs {@code argosy backup verify --read}. */
+    boolean passesVerificationWith(ArchiveKeys keys) {
+        try {
+            return openDirectly(keys)
+                    .verify(true, (timeline, done, total) -> {})
+                    .problems()
+                    .isEmpty();
+        } catch (IOException e) {
+            simulation.log("the verification fails: " + e.getClass().getSimpleName());
+            return false;
+        }
+    }
+
+    private Archive openDirectly(ArchiveKeys keys) {
+        return new Archive(objects, keys, Simulation.GROUP);
+    }
+
     Archive openForStandby(StoreNetwork network) {
-        return new Archive(new Client(network, Optional.empty(), () -> {}), ArchiveKeys.NONE, Simulation.GROUP);
+        return new Archive(new Client(network, Optional.empty(), () -> {}), simulation.keys, Simulation.GROUP);
     }
 
     /** @param sealRead runs when the primary downloads an intact seal that a standby wrote in one of its timelines */
     Archive openForPrimary(StoreNetwork network, History history, Runnable sealRead) {
-        return new Archive(new Client(network, Optional.of(history), sealRead), ArchiveKeys.NONE, Simulation.GROUP);
+        return new Archive(new Client(network, Optional.of(history), sealRead), simulation.keys, Simulation.GROUP);
     }
 
     private static String timelineOf(String journalKey) {

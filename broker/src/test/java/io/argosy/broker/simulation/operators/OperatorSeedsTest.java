@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.io.TempDirFactory;
 @ExtendWith(ReplicaLogSilencer.class)
 class OperatorSeedsTest {
     private static final int SEEDS = Integer.getInteger("sim.operators", LongRun.ENABLED ? 5_000 : 10);
+
+    private static final boolean ONLY_OFFLOADING = Boolean.getBoolean("sim.onlyOffloading");
 
     /** The number of seeds within which each outcome and each planted bug must occur. */
     private static final int SEEDS_TO_SEARCH_MAX = 2_000;
@@ -49,16 +52,25 @@ class OperatorSeedsTest {
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void seededSimulationsViolateNoRuleAndCoverEveryOutcome() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        List<Simulation.Result> results = LongStream.range(first, first + SEEDS)
-                .parallel()
-                .mapToObj(seed -> Simulation.run(seed, PlantedBug.NONE, directory))
+        List<Simulation.Result> results = LongStream.iterate(first, seed -> seed + 1)
+                .filter(seed -> !ONLY_OFFLOADING || Simulation.offloads(seed))
+                .limit(SEEDS)
+                .boxed()
+                .toList()
+                .parallelStream()
+                .map(seed -> Simulation.run(seed, PlantedBug.NONE, directory))
                 .toList();
         assertAll(results.stream().map(result -> () -> requireNoViolation(result)));
         Set<Outcome> reached = results.stream()
                 .flatMap(result -> result.outcomes().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
 
-        if (SEEDS >= SEEDS_TO_SEARCH_MAX) {
+        if (ONLY_OFFLOADING) {
+            System.out.println("Seeds by outcome: "
+                    + results.stream()
+                            .flatMap(result -> result.outcomes().stream())
+                            .collect(Collectors.groupingBy(outcome -> outcome, TreeMap::new, Collectors.counting())));
+        } else if (SEEDS >= SEEDS_TO_SEARCH_MAX) {
             assertThat(reached).containsExactly(Outcome.values());
         }
     }
@@ -127,6 +139,11 @@ class OperatorSeedsTest {
     @Test
     void detectsCancelledHandOverThatLeavesTwoPrimaries() {
         assertBugDetected(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over", 4);
+    }
+
+    @Test
+    void detectsCommitOfOffloadedFilesBeforeTheirUpload() {
+        assertBugDetected(PlantedBug.COMMIT_BEFORE_UPLOAD, "the store lacks the live file", 1, 5, 9);
     }
 
     @Test

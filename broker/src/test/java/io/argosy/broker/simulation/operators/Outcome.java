@@ -27,7 +27,11 @@ enum Outcome {
     LOST_IN_SALVAGE,
     LOST_WITHOUT_UPLOAD,
     LOST_AFTER_RESTORE_TIME,
-    LOST_AS_ACCEPTED;
+    LOST_AS_ACCEPTED,
+    TAKE_OVER_OF_OFFLOADED_FILES,
+    COPY_OF_OFFLOADED_FILES,
+    OFFLOADED_FILE_EXPIRED,
+    OLD_KEY_REMOVED;
 
     static Optional<Outcome> forFailedCheck(String check) {
         String name = "REJECTED_BY_" + check.toUpperCase(Locale.ROOT).replace("-", "_");

@@ -9,6 +9,8 @@ enum PlantedBug {
     FENCE_LIFTS_WITHOUT_A_WRITE,
     /** The replica that receives a promotion dates it by its own clock: the other replicas seem to agree with it. */
     LOCAL_CLOCK_DATES_PROMOTION,
+    /** A job commits its offloaded files without waiting for their upload. */
+    COMMIT_BEFORE_UPLOAD,
     RESTORE_ENDS_A_SECOND_EARLY,
     RESTORE_ENDS_A_MILLISECOND_EARLY,
     RESTORE_ENDS_A_SECOND_LATE;

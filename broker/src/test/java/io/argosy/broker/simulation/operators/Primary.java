@@ -12,6 +12,7 @@ import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.simulation.operators.History.Message;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
 import io.argosy.broker.state.command.CreateTopic;
@@ -21,6 +22,8 @@ import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.DeleteBefore;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateLayoutVersion;
 import io.argosy.proto.v1.BackupInfo;
@@ -29,12 +32,14 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.FaultyDisk;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The leader of a running broker group, from its start until it stops or restarts. */
@@ -50,10 +55,12 @@ final class Primary implements ScheduledTaskThread {
     final Site site;
     final ObservedStore store;
     final History history;
+    final HistoryJobs jobs;
 
     private final Simulation simulation;
     private final Membership membership;
     private final InMemoryStateStore stateStore;
+    private final FaultyDisk disk;
     private final ReplicatedState state;
     private final SingleNodeRaft raft;
     private final CommandProposer proposer;
@@ -68,6 +75,7 @@ final class Primary implements ScheduledTaskThread {
             History history,
             Membership membership,
             InMemoryStateStore stateStore,
+            FaultyDisk disk,
             List<LogEntry> log) {
         this.site = site;
         this.store = store;
@@ -75,8 +83,9 @@ final class Primary implements ScheduledTaskThread {
         this.simulation = site.simulation;
         this.membership = membership;
         this.stateStore = stateStore;
+        this.disk = disk;
         stateStore.flush();
-        state = ReplicatedState.of(stateStore);
+        state = ReplicatedState.of(stateStore, ReplicaData.historyOn(disk));
         raft = new SingleNodeRaft(state.machine(), log);
         raft.setMembers(membership);
         raft.becomeLeaderInTerm(log.isEmpty() ? 1 : log.get(log.size() - 1).term() + 1);
@@ -124,6 +133,7 @@ final class Primary implements ScheduledTaskThread {
                         () -> Instant.ofEpochMilli(site.medianClockMillis()),
                         simulation::nanos),
                 this);
+        jobs = new HistoryJobs(this, state, raft, proposer, archiver.offloadStore());
         // A new leader begins with an entry of its own.
         propose(new RaiseFeatureLevel(site.medianClockMillis(), StateLayoutVersion.SUPPORTED));
         // A salvage can end before the topic was created.
@@ -142,6 +152,7 @@ final class Primary implements ScheduledTaskThread {
                 new History(),
                 membership,
                 new InMemoryStateStore(Feature.LEVEL_FIRST),
+                ReplicaData.newDisk(),
                 List.of());
 
         primary.changeUsers();
@@ -149,13 +160,15 @@ final class Primary implements ScheduledTaskThread {
     }
 
     static Primary fromPromotion(Site site, ObservedStore store, ReplicaData data) {
-        return new Primary(site, store, new History(), data.membership, data.store, data.logWithSnapshotPlaceholder());
+        return new Primary(
+                site, store, new History(), data.membership, data.store, data.disk, data.logWithSnapshotPlaceholder());
     }
 
     Primary restart(ObservedStore backup) {
         site.log("restarts with backup.url " + backup.url());
         raft.resumeCommits();
-        return site.replaceClusterWith(new Primary(site, backup, history, membership, stateStore, raft.entries()));
+        return site.replaceClusterWith(
+                new Primary(site, backup, history, membership, stateStore, disk, raft.entries()));
     }
 
     /** Puts one send in flight, and starts another before the leader can have replicated what it has read. */
@@ -215,6 +228,14 @@ final class Primary implements ScheduledTaskThread {
 
     /** Returns whether a consumer would find the message at its offset. */
     boolean hasMessage(Message message) {
+        if (message.offset() < state.queues().minOffset(topicId(), 0)) {
+            return false;
+        }
+        if (message.offset() < state.history().endOffset(topicId(), 0)) {
+            return jobs.readMessage(topicId(), message.offset(), store)
+                    .filter(bytes -> bytes.getInt(bytes.position()) == message.id())
+                    .isPresent();
+        }
         return state.queues().locate(topicId(), 0, message.offset(), 1).stream()
                 .map(range -> raft.log().readBlocking(range.logIndex(), 1).get(0))
                 .anyMatch(entry -> entry.type() == EntryType.COMMAND
@@ -235,6 +256,29 @@ final class Primary implements ScheduledTaskThread {
         });
     }
 
+    /** Deletes the messages up to a random one. */
+    void truncate() {
+        if (!history.messages.isEmpty()) {
+            Message last = simulation.pick(history.messages);
+            site.log("deletes the messages up to entry " + last.index());
+            history.trimIndex = Math.max(history.trimIndex, last.index());
+            var start = new DeleteBefore.StartOffset(topicId(), 0, last.offset() + 1);
+            propose(new DeleteBefore(site.medianClockMillis(), List.of(start), DeleteBefore.Cause.TRUNCATION));
+        }
+    }
+
+    void setOffloading(boolean enabled) {
+        awaitCommand(
+                enabled ? "OFFLOAD_ON" : "OFFLOAD_OFF",
+                archiver.control()
+                        .changeOffloading(
+                                new Offloading(enabled, 0, 0), false, archiver.storeProbe()::probeAsFollower));
+    }
+
+    Optional<UUID> timeline() {
+        return state.backup().current().timeline().map(BackupTimeline::id);
+    }
+
     void changeUsers() {
         site.log("changes its users");
         var version = new SettingsVersion(new UUID(1, 1), 1, Simulation.GROUP, simulation.nextUniqueNumber());
@@ -244,6 +288,10 @@ final class Primary implements ScheduledTaskThread {
 
     /** Runs an operator's command while sends are in flight, and returns whether it has succeeded. */
     boolean runBackupCommand(Action action) {
+        return runBackupCommand(action, Duration.ZERO);
+    }
+
+    boolean runBackupCommand(Action action, Duration restoreWindow) {
         if (simulation.oneIn(2)) {
             delayCommits();
             schedule(simulation.random.nextInt(10), this::send);
@@ -251,8 +299,12 @@ final class Primary implements ScheduledTaskThread {
         var response = archiver.control()
                 .applyChangeRequest(
                         new BackupControl.Request(
-                                action, Duration.ZERO, simulation.bug == PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE),
+                                action, restoreWindow, simulation.bug == PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE),
                         archiver.storeProbe()::probeAsFollower);
+        return awaitCommand(action.name(), response);
+    }
+
+    private boolean awaitCommand(String action, CompletableFuture<CommandProposer.Outcome<Optional<String>>> response) {
         Rule.CORRECT_PROCEDURE_SUCCEEDS.require(
                 simulation.await(Duration.ofMinutes(1), response::isDone), () -> action + " gets no response");
         Optional<String> error = ((CommandProposer.Outcome.Done<Optional<String>>) response.join()).result();

@@ -4,6 +4,7 @@ import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.Checkpoint;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.log.HistoryDirectory;
 import io.argosy.broker.restore.ReplayStorage;
 import io.argosy.broker.restore.ReplayTarget;
 import io.argosy.broker.state.ReplicatedState;
@@ -13,13 +14,16 @@ import io.argosy.proto.v1.Promotion;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.storage.FaultyDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
@@ -27,6 +31,7 @@ import java.util.stream.IntStream;
 final class ReplicaData implements ReplayTarget {
     final Membership membership;
     final InMemoryStateStore store;
+    final FaultyDisk disk = newDisk();
 
     private final LogPosition basePosition;
     private final List<LogEntry> log = new ArrayList<>();
@@ -35,8 +40,21 @@ final class ReplicaData implements ReplayTarget {
     private ReplicaData(Membership membership, InMemoryStateStore store, LogPosition basePosition) {
         this.membership = membership;
         this.store = store;
-        this.state = ReplicatedState.of(store);
+        this.state = ReplicatedState.of(store, historyOn(disk));
         this.basePosition = basePosition;
+    }
+
+    /** Returns a disk for history files, which never fails. */
+    static FaultyDisk newDisk() {
+        return new FaultyDisk(new SplittableRandom(0));
+    }
+
+    static HistoryDirectory historyOn(FaultyDisk disk) {
+        try {
+            return HistoryDirectory.open(disk, Path.of("/data"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Creates the data of a replica that is being restored. */

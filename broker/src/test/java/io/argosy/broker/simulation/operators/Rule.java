@@ -14,7 +14,9 @@ enum Rule {
     /** A primary acknowledges nothing after it has read the seal, and the sites of a planned hand-over never overlap. */
     ONE_PRIMARY,
     /** A promotion that fails has written no seal, or says that the primary is fenced. */
-    NO_SILENT_FENCE;
+    NO_SILENT_FENCE,
+    /** The store has every offloaded file that is live, or that a restorable entry needs, under a key of the key file. */
+    NO_LOST_OBJECT;
 
     /** A failed check of a rule. */
     static final class Violation extends AssertionError {

@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.operators;
 
+import io.argosy.archive.ArchiveKeys;
 import io.argosy.broker.simulation.leader.VirtualTime;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,11 +38,15 @@ final class Simulation {
     /** The messages that any broker group has acknowledged. */
     final List<History.Message> acknowledgedMessages = new ArrayList<>();
 
+    /** The key file of both sites. */
+    ArchiveKeys keys = ArchiveKeys.NONE;
+
     private final VirtualTime time = new VirtualTime();
     private final List<String> events = new ArrayList<>();
     private final Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);
     private Optional<Throwable> failure = Optional.empty();
     private int lastUniqueNumber;
+    private long skippedMillis;
 
     private Simulation(long seed, PlantedBug bug, Path directory) {
         this.random = new SplittableRandom(seed);
@@ -49,9 +54,19 @@ final class Simulation {
         this.directory = directory;
     }
 
+    static boolean offloads(long seed) {
+        return seed % 4 == 1;
+    }
+
     static Result run(long seed, PlantedBug bug, Path directory) {
         Simulation simulation = new Simulation(seed, bug, directory.resolve(Long.toString(seed)));
-        simulation.recordFailureOf(() -> new Operator(simulation).run());
+        simulation.recordFailureOf(() -> {
+            if (offloads(seed)) {
+                new OffloadingOperator(simulation).run();
+            } else {
+                new Operator(simulation).run();
+            }
+        });
         return new Result(seed, simulation.events, simulation.outcomes, simulation.failure);
     }
 
@@ -66,7 +81,7 @@ final class Simulation {
 
     /** Returns the correct time of day. */
     long millis() {
-        return START_MILLIS + time.millis();
+        return START_MILLIS + skippedMillis + time.millis();
     }
 
     long nanos() {
@@ -79,6 +94,12 @@ final class Simulation {
 
     void advanceTime(long millis) {
         time.runUntil(time.nanos() + TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    /** Advances the time of day without running anything, as if all machines were suspended. */
+    void skipTime(Duration duration) {
+        log("the time advances by " + duration);
+        skippedMillis += duration.toMillis();
     }
 
     /** Lets time pass until the condition holds, and returns false if it does not within the timeout. */

@@ -5,6 +5,7 @@
  *
  * <p>{@code Operator} chooses random commands and faults, and {@code Procedures} follows the manual. {@code History} and
  * {@code LossChecker} check the {@code Rule}s from the acknowledged sends and the requests that reached the stores.
+ * A quarter of the seeds run {@code OffloadingOperator} instead.
  */
 @NullMarked
 package io.argosy.broker.simulation.operators;
