@@ -92,8 +92,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "there is one attempt more than allowed",
                         "leader/leases/DeliverySettingsResolver.java",
-                        ">= groupTable.settings(group)",
-                        "> groupTable.settings(group)",
+                        "OptionalInt.of(groupTable",
+                        "OptionalInt.of(1 + groupTable",
                         "leader.consume.DeadLettersTest.timeoutOfTheLastAttemptAlsoDeadLetters"),
                 new Mutant(
                         "a consumer keeps the lease of a message that it nacked",
@@ -116,7 +116,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "dead letters become dead letters",
                         "leader/leases/LeaderSubscriptions.java",
-                        "return !isDeadLetterTopic && deliverySettings",
+                        "return isDeadLetterTopic ? OptionalInt.empty() : deliverySettings",
                         "return deliverySettings",
                         "leader.consume.DeadLettersTest.deadLetterThatFailsStaysInTheDeadLetterQueue"),
                 new Mutant(

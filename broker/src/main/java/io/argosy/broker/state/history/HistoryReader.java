@@ -39,8 +39,10 @@ public final class HistoryReader {
         this.directory = directory;
     }
 
+    /** Sets the source of offloaded files, and forgets the pages that were read so far. */
     public void setCache(OffloadedFileCache cache) {
         this.cache = cache;
+        pages.clear();
     }
 
     private <T> T withDirectoryOf(HistoryFile file, int topicId, Function<HistoryDirectory, T> read) {

@@ -205,6 +205,9 @@ final class DeliveryChecker implements RetentionChecker.Consumption {
 
         final LostResponses lost = new LostResponses();
 
+        /** By message ID, the number of responses that a leader has sent with the message. */
+        final Map<String, Integer> responseCounts = new HashMap<>();
+
         boolean redriveRequested;
 
         boolean paused;
@@ -255,6 +258,9 @@ final class DeliveryChecker implements RetentionChecker.Consumption {
 
     /** The time from which no known fault or pause keeps the leader from serving consumers. */
     private long leaderServingSinceMillis;
+
+    /** The end of the last download of an offloaded file; 0 in a history without one. */
+    private long downloadEndMillis;
 
     private final Map<String, List<SendRecord>> sendsByMessageGroup = new HashMap<>();
     /** By topic and message group. */
@@ -395,6 +401,7 @@ final class DeliveryChecker implements RetentionChecker.Consumption {
     void onResponseSent(long now, String name, Map<String, String> handles, long leaseMillis) {
         Group group = group(reader(name).group);
         handles.forEach((id, handle) -> {
+            group.responseCounts.merge(id, 1, Integer::sum);
             group.lost.onSent(id, new LostResponses.Response(name, handle, now, now + leaseMillis));
             group.deliveryState(id).mayBeSuspect |= group.lost.wasLostTwice(id);
         });
@@ -404,12 +411,16 @@ final class DeliveryChecker implements RetentionChecker.Consumption {
         leaderServingSinceMillis = Math.max(leaderServingSinceMillis, untilMillis);
     }
 
+    void allowDownloadDelayUntil(long untilMillis) {
+        downloadEndMillis = Math.max(downloadEndMillis, untilMillis);
+    }
+
     /** Checks that a poll did not wait while the broker had to deliver a message to its consumer. */
     void onPolled(String name, String topic, long polledMillis, long arrivedMillis) {
         Reader reader = reader(name);
         Group group = group(reader.group);
         long waitingMillis = arrivedMillis - reader.extraDelayMillis - RESPONSE_DELAY_MILLIS_MAX;
-        if (waitingMillis <= Math.max(polledMillis, leaderServingSinceMillis)) {
+        if (waitingMillis <= Math.max(polledMillis, Math.max(leaderServingSinceMillis, downloadEndMillis))) {
             return;
         }
         for (SendRecord send : sends.allRecords()) {
@@ -936,6 +947,13 @@ final class DeliveryChecker implements RetentionChecker.Consumption {
     void onDeliveryAttempt(long now, String name, String id, int attempt) {
         String groupName = reader(name).group;
         backoffChecker.onDelivered(now, groupName, topicOf(id), id, attempt);
+        int responses = group(groupName).responseCounts.getOrDefault(id, 0);
+        if (downloadEndMillis > 0 && attempt > responses) {
+            throw new RuleViolation(
+                    Rule.MAX_ATTEMPTS,
+                    id,
+                    name + " gets " + id + " in attempt " + attempt + ", but only " + responses + " responses had it");
+        }
         int attempts = group(groupName).attemptsMax;
         if (attempt > attempts) {
             throw new RuleViolation(

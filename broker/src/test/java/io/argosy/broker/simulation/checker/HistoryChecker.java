@@ -38,6 +38,7 @@ public final class HistoryChecker {
     private final Map<String, Long> offsetsAfterGaps = new TreeMap<>();
     private long now;
     private long lastDeadLetterMillis;
+    private long sendsMayBeRejectedUntilMillis = -1;
 
     /** Sets the time of the following events. */
     public HistoryChecker setCurrentTime(long millis) {
@@ -130,7 +131,7 @@ public final class HistoryChecker {
 
     /** An attempt to send has got the error TOO_MANY_REQUESTS. */
     public void onThrottled(String topic, String reason) {
-        if (deliveryChecker.isFaultFree(now)) {
+        if (deliveryChecker.isFaultFree(now) && now > sendsMayBeRejectedUntilMillis) {
             retention.onSendRejected(now, topic, sends.pendingCount(topic), reason);
         }
     }
@@ -245,6 +246,16 @@ public final class HistoryChecker {
     /** A fault or an operator may keep the leader from serving consumers for this long. */
     public void allowConsumerDelay(long millis) {
         deliveryChecker.allowDeliveryDelayUntil(now + millis);
+    }
+
+    /** A replica downloads an offloaded file. That may delay deliveries for this long, but excuses nothing else. */
+    public void allowDownloadDelay(long millis) {
+        deliveryChecker.allowDownloadDelayUntil(now + millis);
+    }
+
+    /** Messages cannot leave the log for this long, so it may fill. */
+    public void allowRejectedSends(long millis) {
+        sendsMayBeRejectedUntilMillis = Math.max(sendsMayBeRejectedUntilMillis, now + millis);
     }
 
     public void onPollStarted(String reader, String topic) {
@@ -505,7 +516,19 @@ public final class HistoryChecker {
         }
     }
 
+    /** The offloaded file is being committed, or is live. */
+    public void checkStored(String file, boolean isInStore) {
+        if (!isInStore) {
+            throw new RuleViolation(Rule.FILE_STORED, "", "the store lacks the offloaded file " + file);
+        }
+    }
+
     // ---- the end
+
+    /** Returns the violation for a file that stays local although offloading is on, or the reverse. */
+    public static RuleViolation unconvertedFile(String file) {
+        return new RuleViolation(Rule.FILES_CONVERGE, "", file + " is not converted after offloading was switched");
+    }
 
     /** Returns a violation unless the files on a replica's disk are the live ones. Both lists are sorted. */
     public static Optional<RuleViolation> compareHistoryFiles(String replica, List<String> onDisk, List<String> live) {

@@ -97,6 +97,9 @@ public enum Rule {
     FILE_MAJORITY(
             "concepts/guarantees.md#retention",
             "A history file replaces log entries only once a majority of replicas has it on disk."),
+    FILE_STORED(
+            "concepts/guarantees.md#retention",
+            "The backup's store has an offloaded file from its commit until it is dropped."),
     FILES_CONVERGE(
             "concepts/guarantees.md#retention",
             "After faults, every replica again has an intact copy of each live history file, and no other file."),

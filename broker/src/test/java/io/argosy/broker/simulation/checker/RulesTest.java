@@ -377,6 +377,7 @@ class RulesTest {
                 checker.livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
             Map.entry(Rule.FILE_MAJORITY, checker -> checker.onHistoryFileCommitted("7", 1, 3)),
+            Map.entry(Rule.FILE_STORED, checker -> checker.checkStored("7", false)),
             Map.entry(
                     Rule.FILES_CONVERGE,
                     checker -> HistoryChecker.compareHistoryFiles("2", List.of("7", "1.tmp"), List.of("7"))

@@ -280,6 +280,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         }
         if (random.nextInt(6) == 0
                 || simulation.script().hasSpaceWorkload()
+                || simulation.script().offloads()
                 || leader.retention().isShortOfSpace()) {
             checkRetention();
         }

@@ -99,6 +99,7 @@ final class BrokerSimulation {
     private final SpaceObserver spaceObserver = new SpaceObserver(this);
     private final StorageFaults storageFaults = new StorageFaults(this);
     private final SimulatedBackup backup;
+    private final SimulatedOffloading offloading;
     private final SplittableRandom random;
     private final Map<String, ConsumerSlot> clients = new TreeMap<>();
     private final Map<String, Producer> producers = new TreeMap<>();
@@ -140,6 +141,7 @@ final class BrokerSimulation {
     BrokerSimulation(Script script) {
         this.script = script;
         this.backup = new SimulatedBackup(this, script.seed());
+        this.offloading = new SimulatedOffloading(this, script.seed());
         this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
         this.group = new GroupLog(time, this::periodicTaskIntervalNanos, this::onCommitted, random.split());
         for (int i = 1; i <= REPLICAS; i++) {
@@ -171,6 +173,9 @@ final class BrokerSimulation {
         group.start();
         runUntilLeaderElected();
         setUpCluster();
+        if (script.offloads()) {
+            offloading.start();
+        }
         if (script.hasSpaceWorkload()) {
             checker().needs().setGroupExpiry(script.groupExpiry());
             spaceObserver.checkProgress();
@@ -243,9 +248,8 @@ final class BrokerSimulation {
                     });
         }
         int level = Script.initialFeatureLevel(script.seed());
-        checker()
-                .retention()
-                .configure(script.logBytesMax(), script.retention().toMillis(), level >= Feature.RESERVES.level());
+        long limitBytes = script.offloadsWithoutLimit() ? Long.MAX_VALUE / 4 : script.logBytesMax();
+        checker().retention().configure(limitBytes, script.retention().toMillis(), level >= Feature.RESERVES.level());
         if (level >= Feature.HISTORY_FILES.level()) {
             checker().retention().enableHistoryRules();
         }
@@ -386,7 +390,10 @@ final class BrokerSimulation {
         Optional<RuleViolation> unfinished;
         do {
             time.runUntil(time.nanos() + 2 * VirtualTime.SECOND);
-            unfinished = checker().livenessViolation().or(fileObserver::findDifference);
+            unfinished = checker()
+                    .livenessViolation()
+                    .or(fileObserver::findDifference)
+                    .or(offloading::findUnconverted);
             // Each message that ends its consumers takes minutes to become a dead letter, and none does twice.
             calmMillis = Math.max(calmMillis, checker.lastDeadLetterOrExpiryMillis());
         } while ((unfinished.isPresent() || hasSoftDeletedTopic) && time.millis() < calmMillis + TIMEOUT_MILLIS);
@@ -433,6 +440,10 @@ final class BrokerSimulation {
 
     SimulatedBackup backup() {
         return backup;
+    }
+
+    SimulatedOffloading offloading() {
+        return offloading;
     }
 
     Disk snapshotDisk() {
@@ -720,6 +731,9 @@ final class BrokerSimulation {
      * view would. The leader's own check is otherwise always right, so only this step tests the applier's check.
      */
     void proposeUnsafeTrim() {
+        if (script.offloads()) {
+            return; // It would pass the backup.
+        }
         leader().ifPresent(process -> {
             checker().recordEvent("the leader proposes a trim without checking for waiting messages");
             long upToIndex = process.log().appliedIndex();

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
@@ -29,15 +30,15 @@ public final class HistoryCheckerCampaign {
     private final AtomicLong nextSeed;
     private final long endSeed;
     private final long endNanos;
-    private final Optional<Script.Scenario> selectedScenario;
+    private final LongPredicate isSelected;
     private final AtomicLong completedSeeds = new AtomicLong();
     private final AtomicLong eventCount = new AtomicLong();
     private final Map<Rule, Integer> violationCountsByRule = new ConcurrentSkipListMap<>();
     private final Map<String, Long> countsByEvent = new ConcurrentSkipListMap<>();
     private final Map<Long, Long> checksumsBySeed = new ConcurrentSkipListMap<>();
 
-    private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Scenario> selectedScenario) {
-        this.selectedScenario = selectedScenario;
+    private HistoryCheckerCampaign(long from, long count, long endNanos, LongPredicate isSelected) {
+        this.isSelected = isSelected;
         this.nextSeed = new AtomicLong(from);
         this.endSeed = from + count;
         this.endNanos = endNanos;
@@ -61,7 +62,7 @@ public final class HistoryCheckerCampaign {
         Optional<Long> seed = Optional.empty();
         Optional<Set<Integer>> steps = Optional.empty();
         Optional<Path> checksums = Optional.empty();
-        Optional<Script.Scenario> theme = Optional.empty();
+        LongPredicate theme = any -> true;
         for (int i = 0; i < args.length; i += 2) {
             if (i + 1 == args.length) {
                 throw new IllegalArgumentException(args[i] + " needs a value");
@@ -81,7 +82,7 @@ public final class HistoryCheckerCampaign {
                     endNanos = System.nanoTime()
                             + Duration.ofMinutes(Long.parseLong(value)).toNanos();
                 }
-                case "--theme" -> theme = Optional.of(theme(value));
+                case "--theme" -> theme = seedsOfTheme(value);
                 case "--jobs" -> jobs = Integer.parseInt(value);
                 default -> throw new IllegalArgumentException("unknown option " + args[i]);
             }
@@ -94,12 +95,20 @@ public final class HistoryCheckerCampaign {
         return checksums.isPresent() ? Math.max(result, campaign.compareChecksums(checksums.get())) : result;
     }
 
+    private static LongPredicate seedsOfTheme(String name) {
+        if (name.equalsIgnoreCase("OFFLOADING")) {
+            return Script::offloads;
+        }
+        Script.Scenario scenario = theme(name);
+        return seed -> Script.Scenario.of(seed) == scenario;
+    }
+
     private static Script.Scenario theme(String name) {
         return Arrays.stream(Script.Scenario.values())
                 .filter(theme -> theme.name().equalsIgnoreCase(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "--theme takes one of " + Arrays.toString(Script.Scenario.values()) + ", not '" + name + "'"));
+                .orElseThrow(() -> new IllegalArgumentException("--theme takes OFFLOADING or one of "
+                        + Arrays.toString(Script.Scenario.values()) + ", not '" + name + "'"));
     }
 
     private static Integer parseStep(String number) {
@@ -177,7 +186,7 @@ public final class HistoryCheckerCampaign {
         for (long seed = nextSeed.getAndIncrement();
                 seed < endSeed && System.nanoTime() - endNanos < 0;
                 seed = nextSeed.getAndIncrement()) {
-            if (selectedScenario.isPresent() && selectedScenario.get() != Script.Scenario.of(seed)) {
+            if (!isSelected.test(seed)) {
                 continue;
             }
             ScriptResult trial = ScriptResult.of(Script.of(seed));

@@ -60,6 +60,10 @@ record HistoryFileObserver(BrokerSimulation simulation) {
             AddHistoryFile added =
                     AddHistoryFile.decode(simulation.group().entry(id).payload().duplicate());
             var name = new HistoryFileName(id, added.sizeBytes(), added.checksum());
+            if (added.offloaded()) {
+                simulation.offloading().onFileCommitted(name);
+                continue;
+            }
             long copies = machines.stream()
                     .filter(machine -> hasDurableCopy(machine, name))
                     .count();
@@ -84,7 +88,7 @@ record HistoryFileObserver(BrokerSimulation simulation) {
                         ? text + " (damaged)"
                         : text)
                 .toList();
-        List<String> live = replica.state().history().manifest().filesIn(HistoryFile.State.LIVE).stream()
+        List<String> live = replica.state().history().manifest().localFilesIn(HistoryFile.State.LIVE).stream()
                 .map(file -> file.name().toString())
                 .toList();
         return HistoryChecker.compareHistoryFiles(machine.id().toString(), onDisk, live);

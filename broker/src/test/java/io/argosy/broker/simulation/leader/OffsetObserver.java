@@ -135,6 +135,10 @@ final class OffsetObserver {
         return messages;
     }
 
+    private List<StoredMessage> readRetained(BrokerProcess replica, int topicId, int queueId, long from, long end) {
+        return simulation.offloading().readWithoutDownloads(replica, () -> read(replica, topicId, queueId, from, end));
+    }
+
     static Message parse(StoredMessage stored) {
         try {
             return Message.parseFrom(stored.bytes());
@@ -237,7 +241,7 @@ final class OffsetObserver {
     }
 
     private void observeUsage(ReplicaLog log) {
-        if (log.usedFraction() >= TRIM_THRESHOLD) {
+        if (log.storedFraction() >= TRIM_THRESHOLD) {
             allowTrimOfRecentMessages();
         }
     }
@@ -375,7 +379,7 @@ final class OffsetObserver {
                 long start = queues.minOffset(topic.topicId(), queueId);
                 long end = queues.maxOffset(topic.topicId(), queueId);
                 NavigableMap<Long, String> idsByOffset = new TreeMap<>();
-                read(replica, topic.topicId(), queueId, start, end)
+                readRetained(replica, topic.topicId(), queueId, start, end)
                         .forEach(stored -> idsByOffset.put(stored.offset(), idOf(stored)));
                 // The read itself may have found a damaged file.
                 long readEnd = idsByOffset.isEmpty() ? start : idsByOffset.lastKey() + 1;
@@ -401,7 +405,7 @@ final class OffsetObserver {
         for (int queueId = 0; isCompacted(topic.name()) && queueId < topic.queueCount(); queueId++) {
             long start = queues.minOffset(topicId, queueId);
             long end = queues.maxOffset(topicId, queueId);
-            List<Copy> copies = read(replica, topicId, queueId, start, end).stream()
+            List<Copy> copies = readRetained(replica, topicId, queueId, start, end).stream()
                     .map(KeyedMessages::copyOf)
                     .toList();
             long readEnd =

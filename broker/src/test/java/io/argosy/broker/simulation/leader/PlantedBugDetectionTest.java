@@ -522,15 +522,15 @@ class PlantedBugDetectionTest {
                         Rule.MAX_ATTEMPTS,
                         "a message becomes a dead letter one attempt too early",
                         "leader/leases/DeliverySettingsResolver.java",
-                        "&& attempt >= groupTable",
-                        "&& attempt + 1 >= groupTable",
+                        "OptionalInt.of(groupTable",
+                        "OptionalInt.of(-1 + groupTable",
                         2),
                 new Fault(
                         Rule.MAX_ATTEMPTS,
                         "a message becomes a dead letter three attempts too late",
                         "leader/leases/DeliverySettingsResolver.java",
-                        "&& attempt >= groupTable",
-                        "&& attempt - 3 >= groupTable",
+                        "OptionalInt.of(groupTable",
+                        "OptionalInt.of(3 + groupTable",
                         2),
                 new Fault(
                         Rule.DLQ_ONCE,
@@ -651,6 +651,13 @@ class PlantedBugDetectionTest {
                         "> voters.size() / 2",
                         "> 0",
                         1_523_429),
+                new Fault(
+                        Rule.FILE_STORED,
+                        "a job commits its files before their upload",
+                        "leader/history/HistoryJob.java",
+                        "if (uploads.isEmpty()) {",
+                        "if (uploads.size() >= 0) {",
+                        2_560),
                 new Fault(
                         Rule.FILE_MAJORITY,
                         "a replica confirms a file whose name is not durable",

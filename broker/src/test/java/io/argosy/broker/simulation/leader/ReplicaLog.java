@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.raft.CatchUpPriority;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
@@ -111,6 +112,15 @@ final class ReplicaLog implements RaftNode {
     /** Returns the part of the storage limit that the log and the history files use. */
     double usedFraction() {
         return (double) usedBytes() / process.logBytesMax();
+    }
+
+    /** Like {@link #usedFraction}, but includes the offloaded files. */
+    double storedFraction() {
+        long offloadedBytes = process.state().history().manifest().files().values().stream()
+                .filter(HistoryFile::isOffloaded)
+                .mapToLong(file -> file.name().sizeBytes())
+                .sum();
+        return (double) (usedBytes() + offloadedBytes) / process.logBytesMax();
     }
 
     long usedBytes() {

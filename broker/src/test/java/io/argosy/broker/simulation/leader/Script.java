@@ -60,6 +60,9 @@ record Script(
     /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
     private static final long FLOOD_FAULT_PHASE_MILLIS = 80_000;
 
+    /** Holds the messages of a history without a flood through any outage of the store. */
+    private static final long OFFLOADING_LOG_BYTES_MAX = 2_000_000;
+
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final int MULTI_DAY_SCENARIO_DAYS = 3;
 
@@ -314,6 +317,24 @@ record Script(
         return initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level();
     }
 
+    /** One block of 512 seeds in seven adds offloading to its themes, except those that last long or have their own model of the space. */
+    static boolean offloads(long seed) {
+        Scenario scenario = Scenario.of(seed);
+        return seed / 512 % 7 == 5
+                && initialFeatureLevel(seed) == Feature.LEVEL_SUPPORTED
+                && !scenario.hasSpaceWorkload()
+                && !EnumSet.of(Scenario.DAYS, Scenario.LONG, Scenario.OUTAGE).contains(scenario);
+    }
+
+    boolean offloads() {
+        return offloads(seed);
+    }
+
+    /** Returns whether offloading stays on and has no limit, so that not even a flood may lose a message. */
+    boolean offloadsWithoutLimit() {
+        return offloads() && seed / 64 % 2 == 0;
+    }
+
     boolean discardsExpired() {
         return Scenario.of(seed) == Scenario.EXPIRY && seed / 32 % 3 == 1;
     }
@@ -548,7 +569,39 @@ record Script(
             return toScript(logBytesMax);
         }
 
-        private Script toScript(long logBytesMax) {
+        /** Messages reach the store within seconds, so consumers that stop for a while meet offloaded files. */
+        private void addOffloadingSteps() {
+            for (int i = seed / 64 % 2 == 0 ? 0 : 1 + random.nextInt(4); i > 0; i--) {
+                boolean enabled = random.nextBoolean();
+                addStep(
+                        randomFaultTime(),
+                        "an operator switches offloading",
+                        (simulation, random) -> simulation.offloading().setEnabled(enabled));
+            }
+            for (int i = random.nextInt(3); i > 0; i--) {
+                addStep(
+                        randomFaultTime(),
+                        "the backup store is down",
+                        (simulation, random) ->
+                                simulation.backup().takeStoreDown(random.nextLong(15 * VirtualTime.SECOND)));
+            }
+            long stopMillis = randomSendTime() / 2;
+            addStep(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
+            addStep(
+                    stopMillis + random.nextLong(durationMillis / 2),
+                    "the consumers begin again",
+                    (simulation, random) -> simulation.startConsumers());
+            addJobFaults(random.nextInt(3));
+        }
+
+        private Script toScript(long drawnLogBytesMax) {
+            long logBytesMax = drawnLogBytesMax;
+            if (offloads(seed)) {
+                addOffloadingSteps();
+                if (!scenario.hasFlood() && scenario != Scenario.KAFKA_TRANSACTIONS) {
+                    logBytesMax = OFFLOADING_LOG_BYTES_MAX;
+                }
+            }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention =
                     scenario == Scenario.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);

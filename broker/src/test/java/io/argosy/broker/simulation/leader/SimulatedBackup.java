@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.leader;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ArchivedEntry;
+import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.EntryReader;
 import io.argosy.archive.Gap;
 import io.argosy.archive.InMemoryStore;
@@ -14,6 +15,7 @@ import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.leader.backup.BackupEnvironment;
+import io.argosy.broker.log.HistoryFileName;
 import io.argosy.broker.simulation.checker.BackupChecker;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupTimeline;
@@ -26,6 +28,7 @@ import io.argosy.proto.v1.BackupInfo;
 import io.argosy.raft.LogEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -54,6 +58,9 @@ final class SimulatedBackup implements AutoCloseable {
 
     /** The replicas accept a clock that is wrong by up to 5 seconds. */
     private static final long CLOCK_TOLERANCE_MILLIS = 6_000;
+
+    /** The backoff of the uploads, and the jobs that empty a full log. */
+    private static final long OFFLOAD_RECOVERY_MILLIS = 15_000;
 
     private static final long CHECK_INTERVAL_NANOS = 500 * VirtualTime.MILLI;
     private static final long STEP_NANOS = 100 * VirtualTime.MILLI;
@@ -126,6 +133,9 @@ final class SimulatedBackup implements AutoCloseable {
     // Steps of a script.
 
     void enable(SplittableRandom random) {
+        if (enabled) {
+            return;
+        }
         enabled = true;
         requestsPerFault = 15 + random.nextInt(60);
         configure(Action.ENABLE);
@@ -146,6 +156,9 @@ final class SimulatedBackup implements AutoCloseable {
     void takeStoreDown(long nanos) {
         simulation.checker().recordEvent("the backup store is down for " + nanos / VirtualTime.MILLI + " ms");
         storeDownUntilNanos = simulation.time().nanos() + nanos;
+        if (simulation.script().offloads() && nanos < Integer.MAX_VALUE * VirtualTime.MILLI) {
+            simulation.checker().allowRejectedSends(nanos / VirtualTime.MILLI + OFFLOAD_RECOVERY_MILLIS);
+        }
     }
 
     /** Called before a replica checks its retention. */
@@ -164,6 +177,7 @@ final class SimulatedBackup implements AutoCloseable {
                 checkRestoreWindow(timeline.head());
                 checkHistoryFiles(timeline.head());
             }
+            checkOffloadedFiles();
         } catch (IOException e) {
             checker().onJournalUnreadable(e.toString());
         }
@@ -231,6 +245,32 @@ final class SimulatedBackup implements AutoCloseable {
         }
     }
 
+    /** A replica that is behind may list files that are dropped and have expired. */
+    private void checkOffloadedFiles() throws IOException {
+        Optional<BrokerProcess> leader = simulation
+                .leader()
+                .filter(process ->
+                        process.log().appliedIndex() == simulation.group().lastIndex());
+        if (leader.isPresent() && simulation.script().offloads()) {
+            Set<String> stored = observedArchive.history().storedNames();
+            for (HistoryFile file : leader.get().state().history().manifest().filesIn(HistoryFile.State.LIVE)) {
+                String name = file.name().toString();
+                simulation.checker().checkStored(name, !file.isOffloaded() || stored.contains(name));
+            }
+        }
+    }
+
+    /** Reads a file without faults; empty if the store has no intact copy. */
+    Optional<ByteBuffer> readHistoryFile(HistoryFileName name) {
+        try {
+            return Optional.of(observedArchive.history().read(name.toString()));
+        } catch (DamagedObjectException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private void checkRestoreWindow(JournalHead head) {
         long windowStartMillis = simulation.timeOfDayMillis() - RESTORE_WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
         List<RestorablePeriod> now = head.restorablePeriods();
@@ -272,7 +312,9 @@ final class SimulatedBackup implements AutoCloseable {
         }
         simulation.stopClients(random);
         awaitRestorable();
-        if (simulation.script().logBytesMax() < Integer.MAX_VALUE) {
+        // With offloading, an outage fills the log by design.
+        if (simulation.script().logBytesMax() < Integer.MAX_VALUE
+                && !simulation.script().offloads()) {
             fillLogDuringOutage();
             awaitRestorable();
         }
