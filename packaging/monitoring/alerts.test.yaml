@@ -882,6 +882,54 @@ tests:
         exp_alerts:
           - exp_labels: {job: argosy, severity: warning}
             exp_annotations: {summary: "The backup is 6m 0s behind"}
+  - name: ArgosyOffloadedFilesMissing
+    interval: 1m
+    input_series:
+      - series: 'argosy_offload_missing_files{job="argosy",instance="a:1"}'
+        values: 0 2x10
+      - series: 'argosy_offload_missing_files{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyOffloadedFilesMissing
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyOffloadedFilesMissing
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: critical}
+            exp_annotations: {summary: "The store lacks 2 offloaded files; their messages cannot be read"}
+  - name: ArgosyOffloadStoreFailing
+    interval: 1m
+    input_series:
+      - series: 'argosy_offload_failing{job="argosy",instance="a:1"}'
+        values: 0 1x10
+      - series: 'argosy_offload_failing{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyOffloadStoreFailing
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyOffloadStoreFailing
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: critical}
+            exp_annotations: {summary: "Offloaded files cannot be uploaded or downloaded"}
+  - name: ArgosyOffloadedFilesExpire
+    interval: 1m
+    input_series:
+      - series: 'argosy_offload_readable_until_timestamp_seconds{job="argosy",instance="a:1"}'
+        values: 0 1800000000x10
+      - series: 'argosy_offload_readable_until_timestamp_seconds{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyOffloadedFilesExpire
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyOffloadedFilesExpire
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: warning}
+            exp_annotations: {summary: "Another cluster may delete offloaded messages from 2027-01-15 08:00:00 +0000 UTC"}
   - name: ArgosyBackupGap
     interval: 1m
     input_series:

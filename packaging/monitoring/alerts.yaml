@@ -379,6 +379,25 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.broker_group }}Broker group {{ . }}: {{ end }}The backup has diverged, is damaged, or has no recent checkpoint"
+      - alert: ArgosyOffloadedFilesMissing
+        expr: max without (instance) (argosy_offload_missing_files) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.broker_group }}Broker group {{ . }}: {{ end }}The store lacks {{ $value }} offloaded files; their messages cannot be read"
+      - alert: ArgosyOffloadStoreFailing
+        expr: max without (instance) (argosy_offload_failing) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.broker_group }}Broker group {{ . }}: {{ end }}Offloaded files cannot be uploaded or downloaded"
+      - alert: ArgosyOffloadedFilesExpire
+        expr: min without (instance) (argosy_offload_readable_until_timestamp_seconds > 0)
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.broker_group }}Broker group {{ . }}: {{ end }}Another cluster may delete offloaded messages from {{ $value | humanizeTimestamp }}"
       - alert: ArgosyStandbyLags
         expr: argosy_standby_lag_seconds > 300
         labels:

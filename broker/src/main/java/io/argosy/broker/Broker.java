@@ -11,6 +11,7 @@ import io.argosy.broker.machine.ReplicaResources;
 import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.metrics.ConsumerGroupMetrics;
+import io.argosy.broker.metrics.OffloadingMetrics;
 import io.argosy.broker.metrics.RetentionMetrics;
 import io.argosy.broker.metrics.UnreadMessageMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
@@ -258,6 +259,7 @@ public final class Broker implements AutoCloseable {
                 "History files that this replica lacks or has found corrupt",
                 () -> history.missingFiles(HistoryFile.State.LIVE).size());
         BackupMetrics.register(metrics, leader.archiver(), state.backup());
+        OffloadingMetrics.register(metrics, leader.archiver(), leader.historyCache());
         metrics.registerKafkaTransactions(
                 state.transactions(), () -> leader.leadership().view().isLeader(), replica.context.clock);
         metrics.registerPendingMessages(

@@ -75,6 +75,10 @@ final class HealthIssueCoverageTest {
             entry("BACKUP_BROKEN", "ill"),
             entry("BACKUP_GAP", "ill"),
             entry("BACKUP_LAGS", "ill"),
+            entry("OFFLOADED_FILES_MISSING", "ill"),
+            entry("OFFLOAD_STORE_FAILING", "ill"),
+            entry("OFFLOADED_FILES_EXPIRING", "ill"),
+            entry("PARTLY_OFFLOADED", "shop"),
             entry("DISK_SLOW", "ill/2"),
             entry("ADDRESS_UNREACHABLE", "shop/2"),
             entry("PINNED_TOPIC_SPLIT", "orders"),
@@ -154,6 +158,7 @@ final class HealthIssueCoverageTest {
             entry(HealthIssueKind.NOT_KNOWN, "it describes a failed query of the tool"),
             entry(HealthIssueKind.REPLICA_MOVES, "an operator began it"),
             entry(HealthIssueKind.UNPROTECTED, "it is a choice"),
+            entry(HealthIssueKind.PARTLY_OFFLOADED, "no single server has a metric for it"),
             entry(HealthIssueKind.PART_MISSING, "no single server has a metric for it"),
             entry(HealthIssueKind.PART_WITHOUT_OWNER, "no single server has a metric for it"),
             entry(HealthIssueKind.PINNED_TOPIC_SPLIT, "no single server has a metric for it"),
@@ -362,7 +367,7 @@ final class HealthIssueCoverageTest {
                     .allSatisfy((page, count) -> assertThat(
                                     overview.at("/marks/" + page + "/count").asInt())
                             .isEqualTo(count));
-            assertThat(overview.at("/marks/backup/count").asInt()).isEqualTo(4);
+            assertThat(overview.at("/marks/backup/count").asInt()).isEqualTo(8);
             assertThat(overview.at("/marks/groups/kind").asText()).isEqualTo("wrong");
             assertThat(overview.at("/marks/transactions/kind").asText()).isEqualTo("late");
             String words = callConsole(console, "troubles.js", Optional.empty());

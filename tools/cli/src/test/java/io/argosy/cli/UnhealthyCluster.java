@@ -46,6 +46,7 @@ import io.argosy.proto.v1.ListTransactionsResponse;
 import io.argosy.proto.v1.MemberConflict;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.NameServerInfo;
+import io.argosy.proto.v1.OffloadingInfo;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.PeerProgress;
 import io.argosy.proto.v1.PendingRetries;
@@ -302,6 +303,8 @@ public final class UnhealthyCluster implements AutoCloseable {
     private static DescribeReplicaResponse.Builder fullDiskReplica() {
         return replicaStatus(1, "LEADER")
                 .setDiskState("FULL")
+                .setBackup(BackupInfo.newBuilder()
+                        .setOffloading(OffloadingInfo.newBuilder().setEnabled(true)))
                 .addFullTopics(FullTopic.newBuilder().setTopic("payments").setGroup("late"))
                 .addTopicsAtRisk(TopicRisk.newBuilder()
                         .setTopic("payments")
@@ -333,6 +336,11 @@ public final class UnhealthyCluster implements AutoCloseable {
         own.getBackupBuilder()
                 .setState(BackupInfo.State.HANDING_OVER)
                 .setDamage("an object is missing")
+                .setOffloading(OffloadingInfo.newBuilder()
+                        .setMissingFiles(2)
+                        .setMissing("topic ledger, queue 0, offsets 0 to 9")
+                        .setProblem("cannot upload a history file")
+                        .setReadableUntilMillis(NOW_MILLIS))
                 .addGaps(BackupGap.newBuilder().setFromMillis(1).setRecent(true));
         own.getEncryptionBuilder().setCertificateSeconds(60).setRenewSeconds(-1);
         return own;

@@ -6,6 +6,7 @@ import io.argosy.broker.leader.retention.TopicBacklog.Charge;
 import io.argosy.broker.leader.retention.WriteBlockedTopic.Cause;
 import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.text.StorageLimitSetting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -147,7 +148,7 @@ public final class SendLimits {
         String advice = "; redrive dead letters, or ask an operator to raise ";
         if (totalBytes + furtherReservedBytes >= totalBytesMax
                 && copies.bytes() > COPIES_RATIO_MIN * limits.limitBytes()) {
-            return Optional.of(rejects + advice + "raft.maxBytes");
+            return Optional.of(rejects + advice + limits.setting().text());
         }
         String namespace = limits.namespaceOf(holder);
         long namespaceLimitBytes = limits.namespaces().storageLimitBytes(namespace);
@@ -202,6 +203,7 @@ public final class SendLimits {
                 Math.max(WriteBlockedTopic.SHARE_BYTES_MIN, limit.limitBytes),
                 limit.cause,
                 holder.map(found -> found.topic().name()),
-                limit.cause != Cause.RESERVE && backlog.pendingBytes() > backlog.undeletableBytes());
+                limit.cause != Cause.RESERVE && backlog.pendingBytes() > backlog.undeletableBytes(),
+                staysLocal(topic) ? StorageLimitSetting.DISKS : limits.setting());
     }
 }

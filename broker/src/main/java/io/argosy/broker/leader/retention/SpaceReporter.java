@@ -68,10 +68,12 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
                     .forEach(backlog -> backlogsByTopicId.put(backlog.topic().topicId(), backlog));
         }
 
+        /** Only the trim size and the retained bytes include offloaded files. The trim size is 0 without a storage limit. */
         public LogSpace logSpace() {
             RaftStatus status = source.raft.status();
             long historyBytes = source.state.localHistory().sizeBytes();
             long limitBytes = policy.limits().localLimitBytes();
+            long totalLimitBytes = policy.limits().limitBytes();
             LogSpace.Builder space = LogSpace.newBuilder()
                     .setHistoryBytes(historyBytes)
                     .setOffloadedBytes(
@@ -79,7 +81,10 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
                     .setFreeBytes(Math.max(0, limitBytes - status.logBytes() - historyBytes))
-                    .setTrimBytes((long) (THRESHOLDS.reclaim() * limitBytes))
+                    .setTrimBytes(
+                            StorageLimits.isUnlimited(totalLimitBytes)
+                                    ? 0
+                                    : (long) (THRESHOLDS.reclaim() * totalLimitBytes))
                     .setPoolBytes(source.monitor.hasSizes() ? policy.limits().poolBytes() : 0)
                     .setPoolUsedBytes(policy.usedPoolBytes());
             if (source.monitor.hasSizes()) {
@@ -97,7 +102,7 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
 
         /**
          * Returns the topic's figures; empty below feature level 16. A topic that is newer than the measurement is
-         * measured now, and its protection is left unset.
+         * measured now, and its protection is left unset. A protected topic without a share has no limit.
          */
         public Optional<TopicSpace> topicSpace(TopicView topic) {
             if (!source.monitor.hasSizes()) {
@@ -117,7 +122,11 @@ public record SpaceReporter(RaftNode raft, TopicBacklogs backlogs, SpaceMonitor 
                     .setLowerBound(backlog.sizesAreLowerBounds())
                     .setSavedBytes(source.state.savedMessages().bytesOf(topic.topicId()) + moved.retainedBytes());
             if (measured != null) {
-                space.setShareBytes(policy.shareBytes(measured)).setIsProtected(policy.isBacklogProtected(measured));
+                space.setIsProtected(policy.isBacklogProtected(measured));
+                long shareBytes = policy.shareBytes(measured);
+                if (!StorageLimits.isUnlimited(shareBytes)) {
+                    space.setShareBytes(shareBytes);
+                }
             }
             return Optional.of(space.build());
         }

@@ -3,6 +3,8 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.protocol.TopicRetention;
+import io.argosy.wire.text.StorageLimitSetting;
 import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.List;
@@ -28,6 +30,16 @@ public record StorageLimits(
     /** Returns whether more is retained than the replicas can hold, so that the messages that stay on them need a limit of their own. */
     boolean exceedsDisks() {
         return limitBytes > localLimitBytes;
+    }
+
+    /** Returns the setting from which {@link #limitBytes} follows. */
+    public StorageLimitSetting setting() {
+        return StorageLimitSetting.of(limitBytes != localLimitBytes);
+    }
+
+    /** Returns whether a limit or a share follows from offloading without a limit. Such a size means nothing, and is never shown. */
+    static boolean isUnlimited(long bytes) {
+        return bytes > TopicRetention.LIMIT_BYTES_MAX;
     }
 
     static long poolBytesFor(long limitBytes) {

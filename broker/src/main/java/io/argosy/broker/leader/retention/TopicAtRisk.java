@@ -106,7 +106,7 @@ public record TopicAtRisk(
         }
         boolean canLoseUnread = !TopicBacklog.hasUndeletableMessages(backlog.topic())
                 && backlog.charges().isEmpty();
-        if (canLoseUnread && wasCut.test(backlog.topic())) {
+        if (canLoseUnread && !StorageLimits.isUnlimited(shareBytes) && wasCut.test(backlog.topic())) {
             return Optional.of(new TopicAtRisk(backlog, shareBytes, false, Consequence.DELETES_UNREAD, largest));
         }
         if (canLoseUnread

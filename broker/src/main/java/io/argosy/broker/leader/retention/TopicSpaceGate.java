@@ -144,7 +144,8 @@ public final class TopicSpaceGate implements WriteGate {
         }
         return Optional.of("undeletable messages fill the storage, and a redrive would add to them, because "
                 + deadLetters.get().name() + " keeps its messages forever or for another consumer group; let that"
-                + " consumer group read them, or ask an operator to raise raft.maxBytes");
+                + " consumer group read them, or ask an operator to raise "
+                + limits.get().setting().text());
     }
 
     private Optional<String> ownRejectionReason(TopicView topic) {

@@ -193,7 +193,7 @@ public final class UnreadDeletionMonitor {
     private static void logWarning(Loss loss) {
         log.warn(
                 "messages were deleted that a group had not read group={} topic={} messages={}; if the"
-                        + " group is still needed, start more of its consumers, raise raft.maxBytes or increase the"
+                        + " group is still needed, start more of its consumers, raise the storage limit or increase the"
                         + " topic's retention; run {} to see its lag",
                 loss.group,
                 loss.topic.name(),

@@ -4,6 +4,7 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.text.StorageLimitSetting;
 import java.util.Optional;
 
 /**
@@ -13,6 +14,7 @@ import java.util.Optional;
  * @param limitBytes the reserve or share that the unread messages fill; 0 if the cause is not a limit
  * @param failedMessageTopic the dead-letter or retry topic that holds most of the messages that fill the share
  * @param isMostlyPending whether most of the topic's own messages in the share are delayed or half messages
+ * @param limitSetting the setting from which the share follows
  */
 public record WriteBlockedTopic(
         TopicView topic,
@@ -20,13 +22,14 @@ public record WriteBlockedTopic(
         long limitBytes,
         Cause cause,
         Optional<String> failedMessageTopic,
-        boolean isMostlyPending) {
+        boolean isMostlyPending,
+        StorageLimitSetting limitSetting) {
 
     /** Stands for a share of nothing, with which a topic accepts a send only while it has no undeletable message. */
     static final long SHARE_BYTES_MIN = 1;
 
     public WriteBlockedTopic(TopicView topic, Optional<String> group, long limitBytes, Cause cause) {
-        this(topic, group, limitBytes, cause, Optional.empty(), false);
+        this(topic, group, limitBytes, cause, Optional.empty(), false, StorageLimitSetting.DISKS);
     }
 
     /** The limit that the topic has reached. */
@@ -65,7 +68,7 @@ public record WriteBlockedTopic(
                     + " another broker group has not ended it; run 'argosy txn list' and 'argosy cluster status'";
         }
         String quoted = ShellQuoting.quoteLastArgument(topic.name());
-        String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : "raft.maxBytes";
+        String more = cause == Cause.NAMESPACE ? "the --storage of its namespace" : limitSetting.text();
         if (limitBytes == SHARE_BYTES_MIN && cause != Cause.RESERVE) {
             return rejects
                     + "the undeletable messages of other topics leave it no share of the storage; ask an operator to run"

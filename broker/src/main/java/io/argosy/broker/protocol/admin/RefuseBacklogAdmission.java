@@ -5,6 +5,7 @@ import io.argosy.broker.leader.retention.SendLimits;
 import io.argosy.broker.leader.retention.TopicBacklog;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.history.Offloading;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * Checks the admin requests that make stored messages undeletable: the unread ones of a {@code refuse} topic, or all of a
  * compacted topic or a topic whose retention is forever. Beyond the topic's share they take space from all topics, so only a caller that may
- * manage the cluster can exceed it. Each method returns the reason to reject the request. Call them on the leader; they
+ * manage the cluster can exceed it, and none if the messages are offloaded and must return to the replicas. Each method returns the reason to reject the request. Call them on the leader; they
  * may block on the state store.
  *
  * @param backlogs returns the backlogs of all topics
@@ -31,6 +32,10 @@ record RefuseBacklogAdmission(
     }
 
     Optional<String> checkTopicChange(TopicView topic, TopicView changed) {
+        if (returnsFromStore(topic, changed)) {
+            return checkFitsReplicas(
+                    dependencies.leader().backlogs().backlogOf(topic).withTopic(changed));
+        }
         boolean raises = !topic.keepsAllWhenFull()
                 && (changed.keepsAllWhenFull()
                         || !topic.rejectsWhenFull()
@@ -40,6 +45,19 @@ record RefuseBacklogAdmission(
                         dependencies.leader().backlogs().backlogOf(topic).withTopic(changed),
                         changed.keepsAllWhenFull() ? "Ask" : "Consume messages first, or ask")
                 : Optional.empty();
+    }
+
+    private boolean returnsFromStore(TopicView topic, TopicView changed) {
+        return Offloading.appliesTo(topic)
+                && !Offloading.appliesTo(changed)
+                && dependencies.state().history().manifest().fileSet().hasOffloaded(topic.topicId());
+    }
+
+    /** No caller can exceed this share, because the messages would fill the disks. */
+    private Optional<String> checkFitsReplicas(TopicBacklog after) {
+        return excessOf(after)
+                .map(excess -> excess + ". A compacted topic stays on the replicas, so its offloaded messages must"
+                        + " fit them. Truncate the topic first, or raise raft.maxBytes");
     }
 
     Optional<String> checkOffsetReset(TopicView topic, String group, Map<Integer, Long> offsets) {
@@ -65,6 +83,12 @@ record RefuseBacklogAdmission(
     }
 
     private Optional<String> checkBacklogFits(TopicBacklog after, String nextStep) {
+        return excessOf(after)
+                .map(excess -> excess + ". " + nextStep + " a user that may manage the cluster to make this change");
+    }
+
+    /** Describes by how much the topic would exceed its share; empty if it fits. */
+    private Optional<String> excessOf(TopicBacklog after) {
         TopicView changed = after.topic();
         List<TopicBacklog> others = backlogs.get().stream()
                 .filter(other -> other.topic().topicId() != changed.topicId())
@@ -88,7 +112,6 @@ record RefuseBacklogAdmission(
                                         ? " of messages with --retention forever"
                                         : " of unread messages with --when-full refuse")
                         + ", but its share of the storage of broker group " + dependencies.groupName() + " is "
-                        + ByteSizes.format(limitBytes) + ". " + nextStep
-                        + " a user that may manage the cluster to make this change");
+                        + ByteSizes.format(limitBytes));
     }
 }

@@ -127,7 +127,13 @@ record TopicReserveAdmission(
 
     AdminStatus toRejectionStatus(ReserveTooLarge problem) {
         String raise = problem.namespace().isEmpty()
-                ? "raise raft.maxBytes: all reserves must fit into 10% of the storage limit, up to "
+                ? "raise "
+                        + dependencies
+                                .leader()
+                                .spaceMonitor()
+                                .lastLimits()
+                                .setting()
+                                .text() + ": all reserves must fit into 10% of the storage limit, up to "
                         + ByteSizes.formatAsOption(TopicLimits.RESERVE_BYTES_MAX)
                 : "run 'argosy namespace alter --reserve SIZE " + ShellQuoting.quoteLastArgument(problem.namespace())
                         + "'";

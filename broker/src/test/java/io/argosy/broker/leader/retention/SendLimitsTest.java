@@ -156,7 +156,13 @@ class SendLimitsTest extends SpaceFixture {
 
         assertThat(block.isFilledByOwnMessages()).isFalse();
         assertThat(new WriteBlockedTopic(
-                                table.view(), Optional.empty(), 4_000, Cause.FOREVER, block.failedMessageTopic(), false)
+                                table.view(),
+                                Optional.empty(),
+                                4_000,
+                                Cause.FOREVER,
+                                block.failedMessageTopic(),
+                                false,
+                                block.limitSetting())
                         .reason())
                 .contains("send the values again")
                 .doesNotContain("dlq redrive");

@@ -110,7 +110,7 @@ public final class MetricCatalog {
             gauge("argosy_log_bytes", "Size of the log on disk"),
             gauge(
                     "argosy_log_limit_bytes",
-                    "Limit of the log and the history files together: what a majority of the voters can hold, given their raft.maxBytes and their disks"),
+                    "Limit of the log and the local history files together: what a majority of the voters can hold, given their raft.maxBytes and their disks"),
             gauge("argosy_log_free_bytes", "That limit minus the size of the log and the history files"),
             gauge(
                     "argosy_retained_bytes",
@@ -163,7 +163,7 @@ public final class MetricCatalog {
             gauge("argosy_topic_saved_bytes", "Size of the topic's retained messages that have left the log", "topic"),
             gauge(
                     "argosy_topic_reserve_share_bytes",
-                    "Size at which the topic rejects sends, or else the unread bytes up to which it is protected, if no other topic changes",
+                    "Size at which the topic rejects sends, or else the unread bytes up to which it is protected, if no other topic changes; NaN without a storage limit",
                     "topic"),
             gauge(
                     "argosy_topic_protected",
@@ -371,6 +371,23 @@ public final class MetricCatalog {
             counter(
                     "argosy_backup_errors_total",
                     "Failed backup tasks, such as requests to the store; each is retried"),
+            gauge("argosy_offload_enabled", "1 while the broker group offloads old messages to the backup's store"),
+            gauge("argosy_offload_limit_bytes", "Storage limit for local and offloaded messages together; 0 for none"),
+            gauge("argosy_offload_bytes", "Size of the history files that exist only in the store"),
+            gauge("argosy_offload_files", "Number of those files"),
+            gauge("argosy_offload_cached_bytes", "Size of this replica's copies of offloaded files"),
+            gauge("argosy_offload_waiting_bytes", "Local bytes that are due to be offloaded (leader only)"),
+            counter(
+                    "argosy_offload_downloaded_bytes_total",
+                    "Size of the offloaded files that this replica has downloaded"),
+            gauge("argosy_offload_awaited_files", "Offloaded files for whose download readers wait"),
+            gauge(
+                    "argosy_offload_missing_files",
+                    "Offloaded files that this replica has found missing or corrupt in the store"),
+            gauge("argosy_offload_failing", "1 if this replica's last upload or a recent download has failed"),
+            gauge(
+                    "argosy_offload_readable_until_timestamp_seconds",
+                    "Time from which another cluster may delete offloaded files; 0 if none can"),
             gauge(
                     "argosy_topics_full",
                     "Topics that reject new messages because their undeletable messages fill their reserve or share (leader only)"));

@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
             BackupSettingsCommands.Alter.class,
             BackupSettingsCommands.Disable.class,
             BackupSettingsCommands.Reset.class,
+            BackupOffloadCommand.class,
             BackupHandOverCommand.class,
             PrepareRestoreCommand.class,
             PromoteCommand.class,

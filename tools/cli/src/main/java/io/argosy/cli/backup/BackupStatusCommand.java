@@ -21,6 +21,8 @@ import picocli.CommandLine.Option;
         description = {
             "Shows the state of the backup, its lag, the earliest restorable time and the gaps.",
             "LAG is the age of the oldest committed log entry that is not in the backup.",
+            "With offloading, OFFLOADED exists only in the store, CACHED is the leader's copy of it, and WAITING is due"
+                    + " to be offloaded.",
             "With --config or --admin, the command shows the replay of a restore or a standby instead. LAG is then the age of the"
                     + " last replayed entry."
         },
@@ -68,7 +70,11 @@ final class BackupStatusCommand extends MultiBrokerGroupCommand {
     private static String formatRows(ListResult<DescribeBackup.Row> rows) {
         StringBuilder text = new StringBuilder(TerminalTable.render(rows.fields(), rows.items()));
         for (DescribeBackup.Row row : rows.items()) {
-            Stream.concat(row.describeProblemsAndGaps().stream(), row.describeWindowGracePeriod().stream())
+            Stream.of(
+                            row.describeProblemsAndGaps().stream(),
+                            row.describeOffloading().stream(),
+                            row.describeWindowGracePeriod().stream())
+                    .flatMap(lines -> lines)
                     .forEach(line -> text.append("%s: %s%n".formatted(row.brokerGroup(), line)));
         }
         return text.toString();

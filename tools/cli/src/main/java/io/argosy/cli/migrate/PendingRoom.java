@@ -109,15 +109,17 @@ final class PendingRoom {
         long limitBytes = topics.stream()
                 .flatMap(topic -> topic.log().stream())
                 .mapToLong(LogSpace::getTrimBytes)
+                .filter(trimBytes -> trimBytes != 0)
                 .min()
                 .orElse(Long.MAX_VALUE);
         long keptBytes = topics.stream().mapToLong(PendingRoom::keptBytesOf).sum();
         long bytes = dueBytes(topic -> true);
         if (keptBytes + bytes > limitBytes) {
-            throw CommandFailure.failed("broker group " + brokerGroup + " has " + TextFormatting.formatSize(keptBytes)
-                    + " of copies and unread messages, and RocketMQ has " + TextFormatting.formatSize(bytes)
-                    + " of dead letters and due messages for it. Above " + TextFormatting.formatSize(limitBytes)
-                    + ", it could delete unread messages; add disk space or raise raft.maxBytes");
+            throw CommandFailure.failed(
+                    "broker group " + brokerGroup + " has " + TextFormatting.formatSize(keptBytes)
+                            + " of copies and unread messages, and RocketMQ has " + TextFormatting.formatSize(bytes)
+                            + " of dead letters and due messages for it. Above " + TextFormatting.formatSize(limitBytes)
+                            + ", it could delete unread messages; add disk space or raise raft.maxBytes, or with offloading its --limit");
         }
     }
 

@@ -66,6 +66,7 @@ final class GrafanaDashboardGenerator {
                         "argosy_scrub_",
                         "argosy_disk_"));
         PREFIXES_BY_ROW.put("Topics", List.of("argosy_topic_", "argosy_reserve_"));
+        PREFIXES_BY_ROW.put("Backup and offloading", List.of("argosy_backup_", "argosy_standby_", "argosy_offload_"));
         PREFIXES_BY_ROW.put("Processes", List.of(""));
     }
 

@@ -148,6 +148,11 @@ public record ClusterHealth(List<HealthIssue> issues) {
         List<DescribeReplicaResponse> responses = ObservedReplica.statusResponsesOf(group, observed);
         issues.addAll(UnreadRetentionIssues.findIssues(responses));
         issues.addAll(BackupIssues.findIssues(group.name(), responses));
+        issues.addAll(OffloadingIssues.findIssues(
+                group.name(),
+                responses.stream()
+                        .map(status -> status.getBackup().getOffloading())
+                        .toList()));
         int changes = responses.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()

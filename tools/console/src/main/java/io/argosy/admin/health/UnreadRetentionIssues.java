@@ -9,6 +9,7 @@ import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.TopicRisk;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.text.StorageLimitSetting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,10 +28,30 @@ public final class UnreadRetentionIssues {
 
     private static final Duration RECENT_LOSS_PERIOD = Duration.ofDays(1);
 
-    private UnreadRetentionIssues() {}
+    private final boolean offloads;
+
+    private UnreadRetentionIssues(boolean offloads) {
+        this.offloads = offloads;
+    }
 
     /** @param responses the statuses of the replicas of one broker group */
     public static List<HealthIssue> findIssues(List<DescribeReplicaResponse> responses) {
+        boolean offloads = responses.stream()
+                .anyMatch(status -> status.getBackup().getOffloading().getEnabled());
+        return new UnreadRetentionIssues(offloads).issuesOf(responses);
+    }
+
+    private StorageLimitSetting limitSetting(boolean compacted) {
+        return StorageLimitSetting.of(offloads && !compacted);
+    }
+
+    /** Starts the details of an issue whose remedy names the storage limit. */
+    private ObjectNode newDetails(boolean compacted) {
+        ObjectNode details = JsonDocuments.newObject();
+        return limitSetting(compacted) == StorageLimitSetting.OFFLOADING ? details.put("offloaded", true) : details;
+    }
+
+    private List<HealthIssue> issuesOf(List<DescribeReplicaResponse> responses) {
         List<HealthIssue> issues = new ArrayList<>();
         for (DescribeReplicaResponse status : responses) {
             status.getFullTopicsList()
@@ -67,7 +88,7 @@ public final class UnreadRetentionIssues {
         return issues;
     }
 
-    private static List<HealthIssue> recentLossIssues(List<DescribeReplicaResponse> responses) {
+    private List<HealthIssue> recentLossIssues(List<DescribeReplicaResponse> responses) {
         Map<String, Long> millisByTopic = new TreeMap<>();
         largestDeletedUnreadCounts(responses)
                 .forEach(loss -> millisByTopic.merge(loss.getTopic(), loss.getLastLossMillis(), Math::max));
@@ -80,13 +101,14 @@ public final class UnreadRetentionIssues {
                 .toList();
     }
 
-    private static HealthIssue recentLossIssue(String topic, Instant at) {
+    private HealthIssue recentLossIssue(String topic, Instant at) {
         return new HealthIssue(
                 HealthIssueKind.RECENT_LOSS,
                 topic,
                 "topic " + topic + " lost unread messages at " + at + ".",
-                "If the storage was full, raise raft.maxBytes or set --when-full refuse; if not, increase its retention.",
-                JsonDocuments.newObject().put("topic", topic).put("at", at.toString()));
+                "If the storage was full, raise " + limitSetting(false).text()
+                        + " or set --when-full refuse; if not, increase its retention.",
+                newDetails(false).put("topic", topic).put("at", at.toString()));
     }
 
     /** A replica can lag, and below feature level 17 a restart resets its counts, so the largest count is the best. */
@@ -108,7 +130,7 @@ public final class UnreadRetentionIssues {
                 && (loss.getGroup().isEmpty() || loss.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX));
     }
 
-    private static HealthIssue atRiskIssue(TopicRisk risk) {
+    private HealthIssue atRiskIssue(TopicRisk risk) {
         String amounts = (risk.getKeepsForever()
                         ? TextFormatting.formatSize(risk.getRetainedBytes()) + " retained"
                         : TextFormatting.formatSize(risk.getUnreadBytes()) + " unread")
@@ -137,20 +159,22 @@ public final class UnreadRetentionIssues {
                 risk.getTopic(),
                 "topic " + risk.getTopic() + " " + description + " " + describeLargestTopic(risk),
                 risk.getKeepsForever()
-                        ? "Raise raft.maxBytes or the --storage of its namespace."
+                        ? "Raise " + limitSetting(risk.getCompacted()).text() + " or the --storage of its namespace."
                         : reader + spaceAdvice(risk),
                 riskDetails(risk));
     }
 
-    private static String spaceAdvice(TopicRisk risk) {
+    private String spaceAdvice(TopicRisk risk) {
         if (risk.getConsequence() == TopicRisk.Consequence.CONSEQUENCE_REJECTS_SENDS) {
             // A first reserve would replace the topic's share with a lower limit.
-            return ", or raise its --reserve if it has one. If not, raise raft.maxBytes or the --storage of its namespace.";
+            return ", or raise its --reserve if it has one. If not, raise "
+                    + limitSetting(risk.getCompacted()).text() + " or the --storage of its namespace.";
         }
         // The backlog of the topic that fills the storage is usually larger than any possible reserve.
         return risk.getLargestTopic().equals(risk.getTopic()) && !risk.getIsProtected()
-                ? ", or raise raft.maxBytes."
-                : ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
+                ? ", or raise " + limitSetting(risk.getCompacted()).text() + "."
+                : ", raise " + limitSetting(risk.getCompacted()).text()
+                        + ", or reserve more space: argosy topic alter --reserve SIZE "
                         + ShellQuoting.quoteLastArgument(risk.getTopic());
     }
 
@@ -158,7 +182,7 @@ public final class UnreadRetentionIssues {
         return compacted ? "is compacted" : "keeps its messages forever";
     }
 
-    private static HealthIssue retentionAtRiskIssue(TopicRisk risk) {
+    private HealthIssue retentionAtRiskIssue(TopicRisk risk) {
         return new HealthIssue(
                 HealthIssueKind.RETENTION_AT_RISK,
                 risk.getTopic(),
@@ -166,7 +190,8 @@ public final class UnreadRetentionIssues {
                         + ". Beyond " + TextFormatting.formatSize(risk.getShareBytes())
                         + ", its read messages can be deleted before their retention period ends. "
                         + describeLargestTopic(risk),
-                "Raise raft.maxBytes or the --storage of its namespace, or shorten the retention of the largest topics.",
+                "Raise " + limitSetting(risk.getCompacted()).text()
+                        + " or the --storage of its namespace, or shorten the retention of the largest topics.",
                 riskDetails(risk));
     }
 
@@ -175,8 +200,8 @@ public final class UnreadRetentionIssues {
                 + " takes the most space (" + TextFormatting.formatSize(risk.getLargestStoredBytes()) + ").";
     }
 
-    private static ObjectNode riskDetails(TopicRisk risk) {
-        return JsonDocuments.newObject()
+    private ObjectNode riskDetails(TopicRisk risk) {
+        return newDetails(risk.getCompacted())
                 .put("topic", risk.getTopic())
                 .put(
                         "group",
@@ -212,21 +237,22 @@ public final class UnreadRetentionIssues {
                         .put("messages", messages));
     }
 
-    private static HealthIssue deletedWithoutConsumerGroupIssue(DeletedUnread loss) {
+    private HealthIssue deletedWithoutConsumerGroupIssue(DeletedUnread loss) {
         return new HealthIssue(
                 HealthIssueKind.DELETED_WITHOUT_GROUP,
                 loss.getTopic(),
                 "topic " + loss.getTopic() + " lost " + TextFormatting.formatCount(loss.getMessages(), "message")
                         + " that no consumer group had started to read.",
-                "Start its consumers. If the storage was full, raise raft.maxBytes or the topic's reserve; if not, increase its retention.",
-                JsonDocuments.newObject().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
+                "Start its consumers. If the storage was full, raise "
+                        + limitSetting(false).text() + " or the topic's reserve; if not, increase its retention.",
+                newDetails(false).put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 
-    private static HealthIssue fullTopicIssue(FullTopic full, boolean stopsAll) {
+    private HealthIssue fullTopicIssue(FullTopic full, boolean stopsAll) {
         String limit = full.getIsNamespaceLimit()
                 ? "the --storage of its namespace"
-                : full.getIsShare() ? "raft.maxBytes" : "the topic's --reserve";
-        ObjectNode details = JsonDocuments.newObject()
+                : full.getIsShare() ? limitSetting(full.getCompacted()).text() : "the topic's --reserve";
+        ObjectNode details = newDetails(full.getCompacted())
                 .put("group", full.getKeepsForever() ? "" : full.getGroup())
                 .put("topic", full.getTopic())
                 .put("forever", full.getKeepsForever())

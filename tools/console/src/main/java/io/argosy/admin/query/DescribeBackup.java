@@ -1,15 +1,18 @@
 package io.argosy.admin.query;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.health.OffloadingIssues;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.BackupGap;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.OffloadingInfo;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.wire.text.Durations;
 import java.time.Duration;
@@ -52,6 +55,26 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                             + " DURATION' before then");
         }
 
+        /** Returns empty if offloading is off, and no file is offloaded. */
+        Optional<OffloadingInfo> offloading() {
+            return Optional.of(backup).filter(BackupInfo::hasOffloading).map(BackupInfo::getOffloading);
+        }
+
+        private Optional<Long> waitingBytes() {
+            return offloading().filter(known -> fromLeader).map(OffloadingInfo::getWaitingBytes);
+        }
+
+        /** Returns one line for each problem of offloading, and one while it is being switched off. */
+        public List<String> describeOffloading() {
+            List<String> lines = new ArrayList<>();
+            if (backup.hasOffloading() && !backup.getOffloading().getEnabled()) {
+                lines.add("offloading is off, and the offloaded messages are moving back to the replicas");
+            }
+            OffloadingIssues.findIssues(brokerGroup, List.of(backup.getOffloading()))
+                    .forEach(issue -> lines.add(issue.formatLine()));
+            return lines;
+        }
+
         /** Returns one line for each problem and each gap of the backup. */
         public List<String> describeProblemsAndGaps() {
             List<String> lines = new ArrayList<>();
@@ -79,6 +102,18 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .json("from", gap -> formatTime(gap.getFromMillis()))
             .json("until", gap -> formatTime(gap.getUntilMillis()));
 
+    private static final OutputFields<OffloadingInfo> OFFLOADING_FIELDS = new OutputFields<OffloadingInfo>()
+            .json("enabled", OffloadingInfo::getEnabled)
+            .json("limitBytes", info -> Optional.of(info.getLimitBytes()).filter(bytes -> bytes != 0))
+            .json("localLogBytes", OffloadingInfo::getLocalLogBytes)
+            .json("offloadedBytes", OffloadingInfo::getOffloadedBytes)
+            .json("offloadedFiles", OffloadingInfo::getOffloadedFiles)
+            .json("cachedBytes", OffloadingInfo::getCachedBytes)
+            .json("missingFiles", OffloadingInfo::getMissingFiles)
+            .jsonIfSet("missing", OffloadingInfo::getMissing)
+            .jsonIfSet("problem", OffloadingInfo::getProblem)
+            .json("readableUntil", info -> formatTime(info.getReadableUntilMillis()));
+
     public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson("BROKER GROUP", "brokerGroup", Row::brokerGroup)
             .columnAndJson("STATE", "state", Row::state)
@@ -99,6 +134,22 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                     row -> TextFormatting.formatSize(row.backup.getSizeBytes()),
                     ColumnLayout.PLAIN.withHideOrder(1))
             .json("sizeBytes", row -> row.backup.getSizeBytes())
+            .column(
+                    "OFFLOADED",
+                    row -> row.offloading().map(info -> TextFormatting.formatSize(info.getOffloadedBytes())),
+                    ColumnLayout.SPARSE)
+            .column(
+                    "CACHED",
+                    row -> row.offloading().map(info -> TextFormatting.formatSize(info.getCachedBytes())),
+                    ColumnLayout.SPARSE)
+            .column("WAITING", row -> row.waitingBytes().map(TextFormatting::formatSize), ColumnLayout.SPARSE)
+            .json(
+                    "offloading",
+                    row -> row.offloading().map(info -> {
+                        ObjectNode json = OFFLOADING_FIELDS.json(info);
+                        row.waitingBytes().ifPresent(bytes -> json.put("waitingBytes", bytes));
+                        return json;
+                    }))
             .json("windowMillis", row -> row.backup.getWindowMillis())
             .json("graceUntil", row -> formatTime(row.backup.getGraceUntilMillis()))
             .jsonIfSet("handOverMark", row -> row.backup.getHandOverMark())

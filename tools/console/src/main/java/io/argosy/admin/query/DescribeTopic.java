@@ -66,6 +66,10 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .column("RETAINED", space -> space.usage.formatRetainedBytes(), ColumnLayout.SPARSE.withHideOrder(3))
             .column("UNREAD", space -> space.usage.formatUnreadBytes())
             .column("MOVED", space -> space.usage.formatMovedBytes(), ColumnLayout.PLAIN.withHideOrder(1))
+            .column(
+                    "OFFLOADED",
+                    space -> space.usage.offloadedBytes().map(TextFormatting::formatSize),
+                    ColumnLayout.SPARSE)
             .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.withHideOrder(2))
             .column("PROTECTED", space -> space.usage.formatUnreadProtection())
             .column("LAST LOSS", space -> space.usage.recentLossAt(), ColumnLayout.SPARSE.withHideOrder(5))

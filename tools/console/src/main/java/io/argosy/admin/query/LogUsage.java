@@ -16,14 +16,16 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .columnAndJson("BROKER GROUP", "brokerGroup", LogUsage::brokerGroup)
             .json("logBytes", log -> log.space.getLogBytes())
             .json("historyBytes", log -> log.space.getHistoryBytes())
+            .json("offloadedBytes", LogUsage::offloadedBytes)
             .json("retainedBytes", LogUsage::retainedBytes)
             .json("freeBytes", log -> log.space.getFreeBytes())
             .json("limitBytes", log -> log.space.getLimitBytes())
-            .json("trimBytes", log -> log.space.getTrimBytes())
+            .json("trimBytes", LogUsage::trimBytes)
             .json("poolBytes", log -> log.spaceIfReservesExist().map(LogSpace::getPoolBytes))
             .json("poolUsedBytes", log -> log.spaceIfReservesExist().map(LogSpace::getPoolUsedBytes))
             .column("LOG SIZE", log -> TextFormatting.formatSize(log.space.getLogBytes()))
             .column("HISTORY", log -> TextFormatting.formatSize(log.space.getHistoryBytes()))
+            .column("OFFLOADED", log -> log.offloadedBytes().map(TextFormatting::formatSize), ColumnLayout.SPARSE)
             .column(
                     "RETAINED",
                     log -> log.retainedBytes().map(TextFormatting::formatSize),
@@ -35,7 +37,7 @@ public record LogUsage(String brokerGroup, LogSpace space) {
                     ColumnLayout.PLAIN.withHideOrder(1))
             .column(
                     "TRIMMED FROM",
-                    log -> TextFormatting.formatSize(log.space.getTrimBytes()),
+                    log -> log.trimBytes().map(TextFormatting::formatSize).orElse("never"),
                     ColumnLayout.PLAIN.withHideOrder(2))
             .column(
                     "RESERVES USED",
@@ -51,6 +53,16 @@ public record LogUsage(String brokerGroup, LogSpace space) {
                 .log()
                 .ifPresent(space -> byGroup.putIfAbsent(row.brokerGroup(), new LogUsage(row.brokerGroup(), space))));
         return List.copyOf(byGroup.values());
+    }
+
+    /** The other sizes of files, the free space and the limit are those of the replicas. */
+    private Optional<Long> offloadedBytes() {
+        return Optional.of(space.getOffloadedBytes()).filter(bytes -> bytes != 0);
+    }
+
+    /** Returns empty if the broker group offloads without a storage limit. */
+    private Optional<Long> trimBytes() {
+        return Optional.of(space.getTrimBytes()).filter(bytes -> bytes != 0);
     }
 
     private Optional<Long> retainedBytes() {

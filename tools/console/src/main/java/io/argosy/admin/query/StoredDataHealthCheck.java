@@ -15,6 +15,7 @@ import io.argosy.admin.health.HealthIssue;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.admin.health.NoLeaderDiagnosis;
 import io.argosy.admin.health.ObservedReplica;
+import io.argosy.admin.health.OffloadingIssues;
 import io.argosy.admin.health.WaitingProducerRules;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
@@ -85,10 +86,7 @@ final class StoredDataHealthCheck {
                         + ", because no leader responds")));
         check.checkTransactions(Stream.concat(led.stream(), others.stream()).toList());
         if (led.size() > 1 || withGroups) {
-            check.checkImmovableTopics(
-                    led,
-                    BrokerGroupChooser.names(members),
-                    observed.stream().map(replica -> replica.group().name()).collect(Collectors.toSet()));
+            check.checkTopics(led, BrokerGroupChooser.names(members), observed);
         }
         if (withGroups) {
             check.checkConsumerGroups(led);
@@ -157,8 +155,7 @@ final class StoredDataHealthCheck {
                         .put("seconds", seconds)));
     }
 
-    /** Checks for FIFO, compacted and pinned topics with independent copies, and for incomplete partition maps and queue lists. */
-    private void checkImmovableTopics(List<Group> led, List<String> members, Set<String> registered) {
+    private void checkTopics(List<Group> led, List<String> members, List<ObservedReplica> observed) {
         Set<String> listed = ConcurrentHashMap.newKeySet();
         Map<String, Map<String, TopicInfo>> copies = new TreeMap<>();
         queryAll(led, "topics", group -> {
@@ -168,6 +165,41 @@ final class StoredDataHealthCheck {
                 })
                 .forEach(found -> copies.computeIfAbsent(found.getValue().getName(), topic -> new TreeMap<>())
                         .put(found.getKey(), found.getValue()));
+        checkImmovableTopics(
+                copies,
+                members,
+                listed,
+                observed.stream().map(replica -> replica.group().name()).collect(Collectors.toSet()));
+        checkOffloading(copies, observed);
+    }
+
+    private void checkOffloading(Map<String, Map<String, TopicInfo>> copies, List<ObservedReplica> observed) {
+        Set<String> offloading = observed.stream()
+                .filter(replica -> replica.role(observed).equals("LEADER"))
+                .filter(replica -> replica.status()
+                        .filter(status -> status.getBackup().getOffloading().getEnabled())
+                        .isPresent())
+                .map(replica -> replica.group().name())
+                .collect(Collectors.toSet());
+        Map<String, Set<String>> hostsByTopic = new TreeMap<>();
+        copies.forEach((topic, byBrokerGroup) -> {
+            if (!ResourceNames.isInternalTopic(topic) && !isCompacted(byBrokerGroup.values())) {
+                hostsByTopic.put(topic, byBrokerGroup.keySet());
+            }
+        });
+        issues.addAll(OffloadingIssues.findPartlyOffloadedTopics(hostsByTopic, offloading));
+    }
+
+    private static boolean isCompacted(Collection<TopicInfo> copies) {
+        return copies.stream().anyMatch(copy -> TopicPlacementPolicy.isCompacted(copy.getCompaction()));
+    }
+
+    /** Checks for FIFO, compacted and pinned topics with independent copies, and for incomplete partition maps and queue lists. */
+    private void checkImmovableTopics(
+            Map<String, Map<String, TopicInfo>> copies,
+            List<String> members,
+            Set<String> listed,
+            Set<String> registered) {
         copies.forEach((topic, byBrokerGroup) -> {
             boolean fifo =
                     byBrokerGroup.values().stream().anyMatch(copy -> copy.getType() == TopicType.TOPIC_TYPE_FIFO);
@@ -175,8 +207,7 @@ final class StoredDataHealthCheck {
                     byBrokerGroup.entrySet(),
                     Map.Entry::getKey,
                     copy -> copy.getValue().getPartitionMap());
-            boolean compacted = byBrokerGroup.values().stream()
-                    .anyMatch(copy -> TopicPlacementPolicy.isCompacted(copy.getCompaction()));
+            boolean compacted = isCompacted(byBrokerGroup.values());
             checkParts(topic, compacted, parts, listed, registered);
             checkQueueList(topic, byBrokerGroup, group -> listed.contains(group) || !members.contains(group));
             long independentCopies = byBrokerGroup.entrySet().stream()

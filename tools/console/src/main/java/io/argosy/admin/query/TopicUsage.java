@@ -25,6 +25,7 @@ public record TopicUsage(Optional<TopicSpace> space) {
             .json("unreadBytes", TopicUsage::unreadBytes)
             .json("bytesAreLowerBounds", usage -> usage.space.map(TopicSpace::getLowerBound))
             .json("savedBytes", usage -> usage.space.map(TopicSpace::getSavedBytes))
+            .json("offloadedBytes", TopicUsage::offloadedBytes)
             .json("shareBytes", TopicUsage::protectedUnreadBytesMax)
             .json("protected", TopicUsage::isUnreadDataProtected)
             .json("recentLossAt", TopicUsage::recentLossAt);
@@ -43,6 +44,7 @@ public record TopicUsage(Optional<TopicSpace> space) {
                 .setStoredBytes(sum(known, TopicSpace::getStoredBytes))
                 .setUnreadBytes(sum(known, TopicSpace::getUnreadBytes))
                 .setSavedBytes(sum(known, TopicSpace::getSavedBytes))
+                .setOffloadedBytes(sum(known, TopicSpace::getOffloadedBytes))
                 .setLowerBound(known.size() < parts.size() || known.stream().anyMatch(TopicSpace::getLowerBound));
         if (known.stream().allMatch(TopicSpace::hasRetainedBytes)) {
             sum.setRetainedBytes(sum(known, TopicSpace::getRetainedBytes));
@@ -74,6 +76,11 @@ public record TopicUsage(Optional<TopicSpace> space) {
 
     public Optional<Long> unreadBytes() {
         return space.map(TopicSpace::getUnreadBytes);
+    }
+
+    /** Returns the part of the moved bytes that is only in the backup's store; empty if there is none. */
+    Optional<Long> offloadedBytes() {
+        return space.map(TopicSpace::getOffloadedBytes).filter(bytes -> bytes != 0);
     }
 
     private Optional<Long> retainedBytes() {
@@ -119,7 +126,10 @@ public record TopicUsage(Optional<TopicSpace> space) {
     }
 
     String formatProtectedBytesMax() {
-        return protectedUnreadBytesMax().map(TextFormatting::formatSize).orElse(UNKNOWN);
+        // A broker group that offloads without a storage limit reports the protection, but no share.
+        return protectedUnreadBytesMax()
+                .map(TextFormatting::formatSize)
+                .orElse(isUnreadDataProtected().orElse(false) ? "unlimited" : UNKNOWN);
     }
 
     String formatUnreadProtection() {

@@ -47,6 +47,14 @@ const howToEnable = backup => [
   command('argosy', 'backup', 'enable', '--broker-group', backup.brokerGroup),
 ];
 
+const offloadingFigures = offloading => figures([
+  [L('Offloaded', '已卸载'), size(offloading.offloadedBytes), offloading.enabled ? L('only in the store', '仅存在于备份存储中') : L('moving back to the replicas', '正在迁回副本')],
+  [L('Cached', '已缓存'), size(offloading.cachedBytes), L('on the leader', '位于 leader 上')],
+  [L('Waiting', '等待卸载'), Number.isFinite(offloading.waitingBytes) ? size(offloading.waitingBytes) : '–'],
+  offloading.enabled && [L('Storage limit', '存储上限'), offloading.limitBytes ? size(offloading.limitBytes) : noValue()],
+  offloading.enabled && [L('Local log', '本地日志'), size(offloading.localLogBytes)],
+]);
+
 const details = (backup, advice) => [
   advice && h('p', {}, advice),
   (backup.problem || backup.damage) && h('ol.reasons', {}, problem(L('Last error', '最近的错误'), backup.problem), problem(L('The daily verification found a problem', '每日校验发现了问题'), backup.damage)),
@@ -57,6 +65,7 @@ const details = (backup, advice) => [
     [L('Last checkpoint', '最近的检查点'), time(backup.checkpoint)],
     [L('Last verification', '最近的校验'), time(backup.verified)],
   ]),
+  backup.offloading && offloadingFigures(backup.offloading),
   periodTable(periods(backup)),
 ];
 

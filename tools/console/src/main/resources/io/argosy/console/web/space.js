@@ -15,6 +15,7 @@ export const spaceCells = topic => [measured(topic, topic.storedBytes), measured
 /** Renders the sizes of one topic, or nothing if no broker group reports them. */
 export const spaceFigures = topic => topic.storedBytes !== undefined && figures([
   [L('Stored', '存储量'), measured(topic, topic.storedBytes), topic.savedBytes > 0 && L(`In history files: ${size(topic.savedBytes)}`, `历史文件中：${size(topic.savedBytes)}`)],
+  topic.offloadedBytes > 0 && [L('Offloaded', '已卸载'), size(topic.offloadedBytes), L('The part of the history files that is only in the store', '历史文件中仅存在于备份存储的部分')],
   [L('Retained', '保留量'), measured(topic, topic.retainedBytes), topic.oldestMessageAt && L(`Oldest message: ${oldest(topic)}`, `最早的消息：${oldest(topic)}`)],
   [L('Unread', '未读量'), measured(topic, topic.unreadBytes)],
   [L('Unread protected from full storage', '存储写满时未读消息受保护'), protection(topic), topic.shareBytes !== undefined && L(`Only up to its share of ${size(topic.shareBytes)}`, `仅限份额 ${size(topic.shareBytes)} 以内`)],
@@ -25,8 +26,9 @@ export const spaceFigures = topic => topic.storedBytes !== undefined && figures(
 /** Renders the storage of the broker groups. The list is empty for a user who may not describe the cluster. */
 export const logSection = (logs = []) => logs.length > 0 && section(L('Storage', '存储'), 12,
   table([{ en: 'Broker group', zh: 'Broker 组', wide: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'History files', zh: '历史文件', num: true }, { en: 'Retained', zh: '保留量', num: true }, { en: 'Free', zh: '剩余', num: true }, { en: 'Limit', zh: '上限', num: true, less: true }, { en: 'Reserves used', zh: '预留空间用量', num: true, less: true }, { en: 'Usage', zh: '使用率', less: true }],
-    logs.map(log => [log.brokerGroup, size(log.logBytes), size(log.historyBytes), size(log.retainedBytes), size(log.freeBytes), size(log.limitBytes), log.poolBytes ? `${size(log.poolUsedBytes)} / ${size(log.poolBytes)}` : noValue(), bar(Math.min(1, (log.logBytes + log.historyBytes) / Math.max(1, log.limitBytes)), size(log.logBytes + log.historyBytes))]), L('Storage', '存储')),
-  h('p.small', {}, L('The limit covers the log and the history files. While the retained messages fit 75% of it, no topic affects the retention of another. Beyond that, read messages are deleted first, and unread messages of the largest topics last.', '上限涵盖日志和历史文件。保留的消息不超过上限的 75% 时，各主题的保留互不影响；超过后，先删除已读消息，最后才删除最大主题的未读消息。')));
+    logs.map(log => [log.brokerGroup, size(log.logBytes), [size(log.historyBytes), log.offloadedBytes > 0 && h('small.line', {}, L(`and ${size(log.offloadedBytes)} offloaded`, `另有 ${size(log.offloadedBytes)} 已卸载`))], size(log.retainedBytes), size(log.freeBytes), size(log.limitBytes), log.poolBytes ? `${size(log.poolUsedBytes)} / ${size(log.poolBytes)}` : noValue(), bar(Math.min(1, (log.logBytes + log.historyBytes) / Math.max(1, log.limitBytes)), size(log.logBytes + log.historyBytes))]), L('Storage', '存储')),
+  h('p.small', {}, L('The limit covers the log and the history files. While the retained messages fit 75% of it, no topic affects the retention of another. Beyond that, read messages are deleted first, and unread messages of the largest topics last.', '上限涵盖日志和历史文件。保留的消息不超过上限的 75% 时，各主题的保留互不影响；超过后，先删除已读消息，最后才删除最大主题的未读消息。'),
+    logs.some(log => log.offloadedBytes > 0) && L(' With offloading, that rule applies to the storage limit on the backup page, and the limit above covers only local files.', '启用卸载后，该规则适用于备份页面上的存储上限，上表的上限只涵盖本地文件。')));
 
 const limit = bytes => (bytes ? size(bytes) : noValue());
 const fullest = namespace => namespace.brokerGroups.reduce((most, use) => (use.retainedBytes > most.retainedBytes ? use : most));

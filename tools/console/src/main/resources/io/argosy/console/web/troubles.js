@@ -15,7 +15,8 @@ const consequences = {
   REJECTS_SENDS: '预留空间或份额用完后，它会拒绝新消息。',
   BLOCKS_TRIM: '超出后，它的未读消息会使写满的日志无法清理，所有主题都会拒绝新消息。',
 };
-const limits = { reserve: '该主题的 --reserve', share: 'raft.maxBytes', namespace: '其命名空间的 --storage' };
+const storage = t => (t.offloaded ? 'argosy backup offload on 的 --limit' : 'raft.maxBytes');
+const limit = t => ({ reserve: '该主题的 --reserve', share: storage(t), namespace: '其命名空间的 --storage' })[t.limit];
 const freeFailed = t => (t.otherReader ? `请启动 ${t.group} 的消费者（如果它不再需要这些消息，可以用 ${argosy('group', 'forget', ...positional(t.group), t.failedMessageTopic)} 释放它们）`
   : !t.deadLetters ? `请为 ${t.group} 增加消费者`
   : t.compacted ? '压实主题不接受重新投递，请重新发送这些值并等待死信过期' : `请用 ${argosy('dlq', 'redrive', ...positional(t.group))} 重新投递`);
@@ -30,11 +31,11 @@ const words = {
   NO_BROKER: ['No broker{of} is responding', '{of}没有 broker 应答', () => ['消息无法收发。', `请启动 broker。已在运行的会在运维端口的 /readyz 说明它在等待什么。${details}`]],
   NO_LEADER: ['{t} has no leader', '{t} 没有主节点', () => ['选不出主节点，消息无法收发：需要多数副本在线并能互相连接。', `请启动已停止的副本。只有永久丢失的磁盘过多时，才用 argosy raft recover 以剩下的副本继续。${details}`]],
   NO_ROOM: ['Replica {t} is out of space', '副本 {t} 已写满', () => ['该副本或多数副本的日志和历史文件已达到 raft.maxBytes，或磁盘已满：所有主题都无法写入。', '请调大 raft.maxBytes 或腾出空间，之后会自动恢复。各主题保留了多少见 argosy topic list']],
-  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limits[t.limit]}。`]
-    : t.failedMessageTopic ? [`${t.failedMessageTopic} 中的${t.deadLetters ? '死信' : '重试消息'}已用完主题 ${t.topic} 的份额。`, `${freeFailed(t)}，或调大 ${limits[t.limit]}。`]
-    : t.pending ? [`延迟消息和事务消息已用完主题 ${t.topic} 的份额。`, `请等待它们被消费（可用 argosy timer list 和 argosy txn list 查看），或调大 ${limits[t.limit]}。`]
-    : t.deadLetters ? [`消费组 ${t.group} 的死信已用完主题 ${t.topic} 的份额。`, `请调大 ${limits[t.limit]}，或重新投递死信：${argosy('dlq', 'redrive', ...positional(t.group))}`]
-    : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limits[t.limit]}。`])],
+  TOPIC_FULL: ['{t} is rejecting new messages', '{t} 不再接收新消息', t => (t.forever ? [`主题 ${t.topic} ${t.compacted ? '是压实主题' : '永久保留消息'}，它的份额已用完。`, `请调大 ${limit(t)}。`]
+    : t.failedMessageTopic ? [`${t.failedMessageTopic} 中的${t.deadLetters ? '死信' : '重试消息'}已用完主题 ${t.topic} 的份额。`, `${freeFailed(t)}，或调大 ${limit(t)}。`]
+    : t.pending ? [`延迟消息和事务消息已用完主题 ${t.topic} 的份额。`, `请等待它们被消费（可用 argosy timer list 和 argosy txn list 查看），或调大 ${limit(t)}。`]
+    : t.deadLetters ? [`消费组 ${t.group} 的死信已用完主题 ${t.topic} 的份额。`, `请调大 ${limit(t)}，或重新投递死信：${argosy('dlq', 'redrive', ...positional(t.group))}`]
+    : [`主题 ${t.topic} 保留着${t.group ? `消费组 ${t.group} 尚未读取` : '还没有消费组读取'}的消息。`, `${t.group ? `请为 ${t.group} 增加消费者` : '请启动消费者'}，或调大 ${limit(t)}。`])],
   REPLICA_DOWN: ['Replica {t} is down', '副本 {t} 已停止', t => (t.silentMillis === undefined ? ['它没有应答。', `请启动它，或检查它的机器。${details}`]
     : [`已有 ${duration(t.silentMillis / 1000)}没有应答主节点。没有丢失消息；${t.spare ? `还可以承受 ${t.spare} 个副本故障` : '再有一个副本故障，写入就会停止'}。`, t.runs ? '它仍在运行：请检查它与其他副本之间的网络。' : '请启动它，或检查它的机器。'])],
   REPLICA_UNASKED: ['The admin port of replica {t} is unreachable', '无法连接副本 {t} 的管理端口', t => ['它可能仍在运行，但没有回答这里的请求。', '请检查从这里到它的管理端口的连接。', t.what]],
@@ -47,6 +48,10 @@ const words = {
   BACKUP_BROKEN: ['The backup of {t} is broken', '{t} 的备份出现故障', t => ['备份已停止、已损坏，或长时间没有新的检查点。', '详情见 argosy backup status。argosy backup reset 会重新生成完整的备份。', t.what]],
   BACKUP_GAP: ['The backup of {t} has a gap', '{t} 的备份有缺口', t => [`备份落后期间日志写满，${clock(Date.parse(t.from), true)} 之后${t.until ? `、${clock(Date.parse(t.until), true)} 之前` : ''}的时间点无法恢复。`, '请检查备份存储，并考虑调大 raft.maxBytes。']],
   BACKUP_LAGS: ['The backup of {t} is lagging', '{t} 的备份落后', t => [`最近 ${duration(t.seconds)}的数据还不在备份中。`, '请检查备份存储和 backup.bytesPerSecond。', t.what]],
+  OFFLOADED_FILES_MISSING: ['Offloaded messages of {t} are missing', '{t} 已卸载的消息缺失', t => [`备份存储中缺少 ${n(t.files)} 个已卸载的文件，其中的消息无法读取。`, '请在备份存储中恢复这些对象，或用 argosy topic truncate 删除这些消息。', t.what]],
+  OFFLOAD_STORE_FAILING: ['{t} cannot use the store of its offloaded messages', '{t} 无法使用已卸载消息所在的存储', t => ['上传或下载失败。', '请修复备份存储。在此之前，旧消息的读取会等待，磁盘写满后发送会被拒绝。', t.what]],
+  OFFLOADED_FILES_EXPIRING: ['Another cluster can delete offloaded messages of {t}', '另一个集群可能删除 {t} 已卸载的消息', t => [`这些消息的对象属于另一个集群，它从 ${clock(Date.parse(t.until), true)} 起可能删除它们。`, '要保留这些消息，请尽早运行 argosy backup offload off。']],
+  PARTLY_OFFLOADED: ['{t} does not offload, unlike other hosts of its topics', '{t} 未启用卸载，与其主题所在的其他 Broker 组不同', t => [`它与启用了卸载的 Broker 组共同承载 ${n(t.topicCount)} 个主题（如 ${t.topics}），它的队列可能早得多地丢失消息或拒绝发送。`, `请运行 ${argosy('backup', 'offload', 'on', '--broker-group', t.thing)}。`]],
   DISK_SLOW: ['The disk of replica {t} is unresponsive', '副本 {t} 的磁盘无响应', () => ['写入迟迟不能落盘。', '请检查它的机器。']],
   ADDRESS_UNREACHABLE: ['Clients may be unable to reach replica {t}', '客户端可能连不上副本 {t}', t => [`它在运行，但从这里连不上告知客户端的地址 ${t.address}。`, '如果客户端也连不上，请设置它的 advertisedClientAddress。']],
   FIFO_TOPIC_SPLIT: ['FIFO topic {t} exists in several broker groups', '顺序主题 {t} 存在于多个 Broker 组', t => [`它同时存在于 ${t.brokerGroups}，同一消息组的消息可能乱序投递。`, `要恢复顺序，请等消费者处理完，再把客户端迁到新的顺序主题。也可以放弃顺序：${argosy('topic', 'alter', '--type', 'normal', ...positional(t.thing))}`]],
@@ -92,7 +97,7 @@ const words = {
   SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${duration(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
   REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志或历史文件。', `请等它完成。${details}`]],
   REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
-  RECENT_LOSS: ['{t} recently lost unread messages', '{t} 近期丢失了未读消息', t => [`最近一次发生在 ${clock(Date.parse(t.at), true)}。`, '如果当时存储已满，请调大 raft.maxBytes 或设置 --when-full refuse；如果未满，请调大它的保留时间。']],
+  RECENT_LOSS: ['{t} recently lost unread messages', '{t} 近期丢失了未读消息', t => [`最近一次发生在 ${clock(Date.parse(t.at), true)}。`, `如果当时存储已满，请调大 ${storage(t)} 或设置 --when-full refuse；如果未满，请调大它的保留时间。`]],
   CAPACITY_LOW: ['Replica {t} cannot hold the storage limit', '副本 {t} 的容量低于存储上限', () => ['磁盘写满后，它会停止复制。', '请释放或增加磁盘空间，或为所有副本设置相同且每块磁盘都容纳得下的 raft.maxBytes。']],
   LIMIT_FALLS_SOON: ['The storage limit of {t} falls within an hour', '{t} 的存储上限将在一小时内降低', t => [`上限降到 ${size(t.limitBytes)} 后，仍然需要的消息会被删除，或者发送会被拒绝。`, '请让消费者追上进度，或调高 raft.maxBytes 并对每个副本运行 argosy raft reload。']],
   RETENTION_BLOCKED: ['{t} cannot free space', '{t} 无法释放空间', t => [`障碍是 ${t.obstacle}。`, '请在 docs/zh/operate/troubleshooting.md 中查找该障碍。']],
@@ -101,9 +106,9 @@ const words = {
   COMPACTION_FAILED: ['{t} cannot be compacted', '{t} 压实失败', () => ['主节点每分钟重试一次。', '原因见主节点的运行日志。']],
   COMPACTION_OVERDUE: ['The compaction of {t} is overdue', '{t} 的压实已逾期', () => ['压实到期已超过 30 分钟，仍未完成。', '请检查主节点的磁盘和 CPU 负载。']],
   COMPACTION_PAUSED: ['The compaction of {t} is paused', '{t} 的压实已暂停', () => ['恢复备份或强制恢复后的一天内，只在需要空间时才压实。', '']],
-  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它${t.compacted ? '是压实主题' : '永久保留消息'}，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 raft.maxBytes 或其命名空间的 --storage。`]
-    : [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}${largest(t)}`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.consequence === 'REJECTS_SENDS' ? '或增大它已有的 --reserve；没有预留空间时，请调大 raft.maxBytes 或其命名空间的 --storage。' : t.largestTopic === t.topic && !t.protected ? '或调大 raft.maxBytes。' : `调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`])],
-  RETENTION_AT_RISK: ['The storage limit can shorten the retention of {t}', '存储上限可能缩短 {t} 的保留时间', t => [`它保留着 ${size(t.retainedBytes)} 消息。超过 ${size(t.shareBytes)} 后，已读消息可能在保留时间结束前被删除。${largest(t)}`, '请调大 raft.maxBytes 或其命名空间的 --storage，或缩短最大主题的保留时间。']],
+  TOPIC_AT_RISK: ['{t} is near or over its share of the storage', '{t} 接近或超过它的存储份额', t => (t.forever ? [`它${t.compacted ? '是压实主题' : '永久保留消息'}，现有 ${size(t.retainedBytes)}，达到份额 ${size(t.shareBytes)} 后会拒绝新消息。${largest(t)}`, `请调大 ${storage(t)} 或其命名空间的 --storage。`]
+    : [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}${largest(t)}`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.consequence === 'REJECTS_SENDS' ? `或增大它已有的 --reserve；没有预留空间时，请调大 ${storage(t)} 或其命名空间的 --storage。` : t.largestTopic === t.topic && !t.protected ? `或调大 ${storage(t)}。` : `调大 ${storage(t)}，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`])],
+  RETENTION_AT_RISK: ['The storage limit can shorten the retention of {t}', '存储上限可能缩短 {t} 的保留时间', t => [`它保留着 ${size(t.retainedBytes)} 消息。超过 ${size(t.shareBytes)} 后，已读消息可能在保留时间结束前被删除。${largest(t)}`, `请调大 ${storage(t)} 或其命名空间的 --storage，或缩短最大主题的保留时间。`]],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],
   LEADERS_UNEVEN: ['The leaders are spread unevenly', '主节点分布不均', t => [`各机器上的主节点数：${t.counts}。`, t.automatic ? '经过 leader.balanceDelay（默认 2 分钟）后会自动均衡。' : `如果持续如此，请检查 leader.balance、优先级和最近的手动转移，或运行 ${argosy('raft', 'transfer')}`]],
   LEADER_CHANGES: ['The leader of {t} changes often', '{t} 的主节点频繁切换', () => ['10 分钟内主节点切换了多次。', '请检查副本之间的网络是否丢包，或磁盘是否太慢。']],
@@ -115,7 +120,7 @@ const words = {
   PAUSED: ['{t} is paused', '{t} 已暂停', t => [`已暂停到 ${clock(Date.parse(t.until), true)}${t.reason ? '：' + t.reason : ''}。`, `提前恢复：${argosy('group', 'resume', ...positional(t.thing))}`]],
   LOST_UNREAD: ['Messages were deleted before {t} read them', '{t} 有消息未读就被删除', t => [`${t.topic} 有 ${n(t.messages)} 条消息在它读取之前就被删除了。`, `${argosy('group', 'describe', ...positional(t.thing))} 会显示它读到了哪里。`]],
   DEAD_LETTERS_DELETED: ['Dead letters of {t} were deleted', '{t} 有死信被删除', t => [`有 ${n(t.messages)} 条死信未经重新投递就被删除了。`, `请尽早重新投递死信，或调大主题 ${t.topic} 的保留时间或预留空间。`]],
-  DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, '截断之后出现这种情况是正常的。否则，请启动它的消费者。如果当时存储已满，请调大 raft.maxBytes 或它的预留空间；如果未满，请调大它的保留时间。']],
+  DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, `截断之后出现这种情况是正常的。否则，请启动它的消费者。如果当时存储已满，请调大 ${storage(t)} 或它的预留空间；如果未满，请调大它的保留时间。`]],
   REPLICA_MOVES: ['Move of replica {t}', '副本 {t} 的迁移', t => ['它将取代另一台机器上的副本。', '迁移完成后，请停止旧的 Broker。', t.what]],
   UNPROTECTED: ['Security or redundancy can be improved', '集群的防护还可以加强', t => ['权限、加密、集群密钥、可用区或副本数量的设置还可以更稳妥。', '', t.what]],
   KEEPS: ['{t} is keeping up', '{t} 正常', t => [t.queues ? `${t.queues} 个队列有消息但没有已提交位点，其堆积未知。${t.stopped ? '没有消费者在线。' : ''}` : '一切正常，跟得上。', t.queues ? `查看这些队列：${argosy('group', 'describe', ...positional(t.thing))}` : '']],
