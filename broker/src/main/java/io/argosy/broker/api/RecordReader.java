@@ -116,7 +116,11 @@ public interface RecordReader {
         /** The first message whose record time is at least the query's time. */
         TIME,
         /** The first message with the highest record time. */
-        HIGHEST_TIME
+        HIGHEST_TIME,
+        /** The offset from which no message is offloaded. */
+        LOCAL_START,
+        /** The last offloaded message. */
+        LAST_OFFLOADED
     }
 
     /**

@@ -37,6 +37,10 @@ final class FetchScenarios {
         Topic topic = s.topic(batch("a", "b"));
         s.observeEachVersion(ApiKeys.FETCH, version -> s.call(fetch(topic, fromOffset(0)), version));
         s.observeEachVersion(ApiKeys.LIST_OFFSETS, version -> s.call(listOffsets(topic, at(LATEST)), version));
+        s.ask("earliest local", listOffsets(topic, at(-4)));
+        s.observe("earliest local in version 7", s.call(listOffsets(topic, at(-4)), 7));
+        s.ask("latest tiered", listOffsets(topic, at(-5)));
+        s.observe("latest tiered in version 8", s.call(listOffsets(topic, at(-5)), 8));
         s.ask("read committed", fetch(topic, fromOffset(0)).setIsolationLevel(READ_COMMITTED));
         s.ask("end for read committed", listOffsets(topic, at(LATEST)).setIsolationLevel(READ_COMMITTED));
         s.observe(

@@ -64,7 +64,8 @@ final class Requests {
             case OFFSET_FOR_LEADER_EPOCH -> 4;
             case SYNC_GROUP, LEAVE_GROUP, DESCRIBE_GROUPS, LIST_GROUPS -> 5;
             case DELETE_TOPICS -> 6;
-            case LIST_OFFSETS, OFFSET_FETCH, CREATE_TOPICS -> 7;
+            case LIST_OFFSETS -> 9;
+            case OFFSET_FETCH, CREATE_TOPICS -> 7;
             case OFFSET_COMMIT -> 8;
             case JOIN_GROUP -> 9;
             case PRODUCE -> 12;

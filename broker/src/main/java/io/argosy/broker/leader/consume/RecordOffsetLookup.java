@@ -50,7 +50,8 @@ final class RecordOffsetLookup {
     }
 
     void start() {
-        batches.usesDisk = queries.stream().anyMatch(RecordOffsetLookup::isByTime);
+        batches.usesDisk =
+                queries.stream().anyMatch(query -> query.target() != Target.START && query.target() != Target.END);
         batches.execute(this::run);
     }
 
@@ -99,6 +100,19 @@ final class RecordOffsetLookup {
         });
     }
 
+    private long localStart(int topicId, int queueId) {
+        return Math.max(index.contiguousStart(topicId, queueId), lastOffloaded(topicId, queueId) + 1);
+    }
+
+    /** Returns -1 if no retained message is offloaded. */
+    private long lastOffloaded(int topicId, int queueId) {
+        return index.history()
+                .lastOffloadedExtent(topicId, queueId)
+                .map(extent -> extent.endOffset() - 1)
+                .filter(offset -> offset >= index.contiguousStart(topicId, queueId))
+                .orElse(-1L);
+    }
+
     /** Returns empty if the query needs another task. */
     private Optional<OffsetResult> continueQuery(OffsetQuery query) {
         try {
@@ -106,6 +120,8 @@ final class RecordOffsetLookup {
             int queueId = query.queue().queueId();
             Optional<OffsetResult> result = switch (query.target()) {
                 case START -> Optional.of(OffsetResult.of(index.contiguousStart(topicId, queueId), -1));
+                case LOCAL_START -> Optional.of(OffsetResult.of(localStart(topicId, queueId), -1));
+                case LAST_OFFLOADED -> Optional.of(OffsetResult.of(lastOffloaded(topicId, queueId), -1));
                 case END ->
                     Optional.of(OffsetResult.of(
                             service.restorePoints

@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -179,8 +180,22 @@ final class AdminExchange {
                                 // The query changes nothing, so a retry is safe even if its outcome is unknown.
                                 throw retriable(AdminRejection.from(failure).reason);
                             }
-                            return new TopicConfigs(admin, group.replicas().size(), status);
+                            return new TopicConfigs(
+                                    admin, group.replicas().size(), status, TieredStorage.of(name, status));
                         }));
+    }
+
+    /** Returns the settings of a topic with several hosts. The others are asked only if this one offloads. */
+    CompletableFuture<TopicConfigs> configsIn(BrokerGroup group, Supplier<List<BrokerGroup>> allHosts) {
+        return configsIn(group).thenCompose(own -> {
+            CompletableFuture<TopicConfigs> all = CompletableFuture.completedFuture(own);
+            if (own.tiering().allHostsOffload()) {
+                for (BrokerGroup host : allHosts.get()) {
+                    all = all.thenCombine(configsIn(host), TopicConfigs::withOtherHost);
+                }
+            }
+            return all;
+        });
     }
 
     /** Makes {@link #configsIn} ask again where it has failed. */

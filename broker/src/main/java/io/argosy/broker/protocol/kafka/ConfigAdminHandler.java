@@ -66,9 +66,10 @@ record ConfigAdminHandler(AdminExchange exchange) {
                     : exchange.configsIn(exchange.ownBrokerGroup())
                             .thenApply(configs -> configs.ofBroker(requireBroker(name, topics.cluster)));
         }
-        BrokerGroup host = topics.availableHostsOf(topics.requireExisting(name)).get(0);
+        List<BrokerGroup> hosts = topics.availableHostsOf(topics.requireExisting(name));
+        BrokerGroup host = hosts.get(0);
         exchange.access.requireDescribeConfigs(exchange.call, Resource.TOPIC, name);
-        return exchange.configsIn(host)
+        return exchange.configsIn(host, () -> hosts)
                 .thenCompose(configs -> settingsOf(host, name, configs).thenApply(topic -> {
                     long bytes = DECLARED_BYTES * topic.getKafkaSettingsCount();
                     if (bytes > 0 && !exchange.call.tryReserveSessionMemory(bytes)) {
@@ -200,11 +201,12 @@ record ConfigAdminHandler(AdminExchange exchange) {
         List<BrokerGroup> hosts = topics.availableHostsOf(topic);
         CompletableFuture<?> done = completedFuture(EmptyResult.DONE);
         for (BrokerGroup host : hosts.subList(validateOnly ? 0 : 1, hosts.size())) {
-            done = done.thenCompose(previous -> alterIn(host, topic, resource, resetsOthers, /* validateOnly= */ true));
+            done = done.thenCompose(
+                    previous -> alterIn(host, hosts, topic, resource, resetsOthers, /* validateOnly= */ true));
         }
         for (BrokerGroup host : validateOnly ? List.<BrokerGroup>of() : hosts) {
             done = done.thenCompose(
-                    previous -> alterIn(host, topic, resource, resetsOthers, /* validateOnly= */ false));
+                    previous -> alterIn(host, hosts, topic, resource, resetsOthers, /* validateOnly= */ false));
         }
         return done;
     }
@@ -224,12 +226,13 @@ record ConfigAdminHandler(AdminExchange exchange) {
 
     private CompletableFuture<?> alterIn(
             BrokerGroup host,
+            List<BrokerGroup> hosts,
             Topic topic,
             IncrementalAlterConfigs.Resource resource,
             boolean resetsOthers,
             boolean validateOnly) {
         String name = resource.resourceName();
-        return exchange.configsIn(host)
+        return exchange.configsIn(host, () -> hosts)
                 .thenCompose(configs -> settingsOf(host, name, configs).thenCompose(current -> {
                     var change = new TopicConfigChange(configs, current, resource.configs(), resetsOthers);
                     if (!validateOnly) {

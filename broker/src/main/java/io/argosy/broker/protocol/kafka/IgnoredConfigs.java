@@ -82,6 +82,7 @@ final class IgnoredConfigs {
             case "errors.deadletterqueue.group.enable",
                     "message.downconversion.enable",
                     "preallocate",
+                    TieredStorage.ENABLE,
                     "remote.log.copy.disable",
                     "remote.log.delete.on.disable" -> requireOneOf(name, value, "true", "false");
             case "follower.replication.throttled.replicas",

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The messages that look up the start or the end of a partition, or the offset for a time. */
 final class ListOffsets {
-    static final KafkaApi<Request, Response> API = new KafkaApi<>(2, 1, 7, 6, Request.class, Response.class);
+    static final KafkaApi<Request, Response> API = new KafkaApi<>(2, 1, 9, 6, Request.class, Response.class);
 
     private ListOffsets() {}
 

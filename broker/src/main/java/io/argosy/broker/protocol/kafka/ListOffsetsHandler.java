@@ -17,7 +17,11 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
     private static final long MAX_TIMESTAMP = -3;
-    private static final int FIRST_VERSION_WITH_MAX_TIMESTAMP = 7;
+    private static final long EARLIEST_LOCAL = -4;
+    private static final long LATEST_TIERED = -5;
+
+    /** Each later version adds one special timestamp. */
+    private static final int LAST_VERSION_WITH_TWO_SPECIAL_TIMESTAMPS = 6;
 
     private final ListOffsets.Request request;
 
@@ -58,7 +62,7 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
     }
 
     private KafkaError check(ListOffsets.RequestPartition partition) {
-        long lowest = call.version() < FIRST_VERSION_WITH_MAX_TIMESTAMP ? EARLIEST : MAX_TIMESTAMP;
+        long lowest = EARLIEST - Math.max(0, call.version() - LAST_VERSION_WITH_TWO_SPECIAL_TIMESTAMPS);
         return partition.timestamp() < lowest
                 ? call.rejected(KafkaError.UNSUPPORTED_VERSION, "this version supports no timestamp below " + lowest)
                 : checkEpoch(partition.currentLeaderEpoch());
@@ -68,7 +72,16 @@ final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
         if (timestamp >= 0) {
             return Target.TIME;
         }
-        return timestamp == LATEST ? Target.END : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
+        if (timestamp == EARLIEST_LOCAL) {
+            return Target.LOCAL_START;
+        }
+        if (timestamp == LATEST_TIERED) {
+            return Target.LAST_OFFLOADED;
+        }
+        if (timestamp == MAX_TIMESTAMP) {
+            return Target.HIGHEST_TIME;
+        }
+        return timestamp == LATEST ? Target.END : Target.START;
     }
 
     @Override

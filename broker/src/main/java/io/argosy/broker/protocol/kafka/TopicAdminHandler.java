@@ -114,7 +114,25 @@ record TopicAdminHandler(AdminExchange exchange) {
                             .mapToObj(index -> byIndex.getOrDefault(index, List.of()))
                             .toList());
         }
-        return exchange.configsIn(host).thenCompose(configs -> createIn(host, configs, topic, attempt, validateOnly));
+        return exchange.configsIn(host, () -> hostsOfNew(topic, host, topics))
+                .thenCompose(configs -> createIn(host, configs, topic, attempt, validateOnly));
+    }
+
+    private List<BrokerGroup> hostsOfNew(CreateTopics.RequestTopic topic, BrokerGroup owner, TopicLookup topics) {
+        int count = partitionCountOf(topic);
+        return partitionGroups(topic, owner, count).stream()
+                .limit(count)
+                .map(name -> topics.requireHost("topic.groups", name))
+                .toList();
+    }
+
+    private int partitionCountOf(CreateTopics.RequestTopic topic) {
+        int impliedCount = topic.assignments().isEmpty()
+                ? exchange.admin.topicDefaults().autoCreate().queueCount()
+                : topic.assignments().size();
+        int count = topic.numPartitions() == UNSPECIFIED ? impliedCount : topic.numPartitions();
+        requirePartitionCount(count, TopicLimits.QUEUES_MIN, "a topic");
+        return count;
     }
 
     private static AdminRejection alreadyExists(String topic) {
@@ -139,11 +157,7 @@ record TopicAdminHandler(AdminExchange exchange) {
         }
         TopicDefaults defaults = exchange.admin.topicDefaults();
         int defaultCount = defaults.autoCreate().queueCount();
-        int impliedCount = topic.assignments().isEmpty()
-                ? defaultCount
-                : topic.assignments().size();
-        int count = topic.numPartitions() == UNSPECIFIED ? impliedCount : topic.numPartitions();
-        requirePartitionCount(count, TopicLimits.QUEUES_MIN, "a topic");
+        int count = partitionCountOf(topic);
         List<String> groups = partitionGroups(topic, host, count);
         var change = new TopicConfigChange(
                 configs,

@@ -71,7 +71,11 @@ final class TopicConfigChange {
         TopicLimits.validateKafkaSettings(declared).ifPresent(problem -> {
             throw invalidConfig(problem);
         });
-        CompactionSettings compaction = result().getCompaction();
+        TopicInfo result = result();
+        changes.stream()
+                .filter(change -> change.configOperation() == SET)
+                .forEach(change -> configs.tiering().requireConsistent(change.name(), valueOf(change), result));
+        CompactionSettings compaction = result.getCompaction();
         if (compaction.getMinLagMillis() > compaction.getMaxLagMillis()) {
             throw invalidConfig(
                     nameOf(TopicSetting.MIN_COMPACTION_LAG) + " (" + compaction.getMinLagMillis() + ") must not exceed "
@@ -134,9 +138,13 @@ final class TopicConfigChange {
         }
     }
 
+    private static String valueOf(Change change) {
+        return Objects.requireNonNullElse(change.value(), "").strip();
+    }
+
     private void apply(Change change) {
         String name = change.name();
-        String value = Objects.requireNonNullElse(change.value(), "").strip();
+        String value = valueOf(change);
         if (change.configOperation() == SET) {
             declare(name, value);
         } else if (change.configOperation() == DELETE) {
@@ -196,7 +204,9 @@ final class TopicConfigChange {
         if (setting == null) {
             if (!TopicConfigs.isInEffect(name, value)) {
                 IgnoredConfigs.requireHarmless(configs, name, value);
-                ignored.add(name);
+                if (!name.equals(TieredStorage.ENABLE)) {
+                    ignored.add(name);
+                }
             }
         } else if (setting == TopicSetting.MAX_MESSAGE_BYTES) {
             setMessageBytes(TopicConfigs.number(name, value, 0, ""));

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * @param replicas the size of the topic's broker group, including learners
  * @param host the status of one of its replicas
  */
-record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse host) {
+record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse host, TieredStorage tiering) {
     // The sources of a value.
     static final byte FROM_TOPIC = 1;
     private static final byte FROM_BROKER_FILE = 4;
@@ -87,16 +87,15 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
                     Long.MAX_VALUE,
                     "a timestamp can have any age"),
             new Config(
-                    "remote.storage.enable",
-                    "remote.log.storage.system.enable",
-                    BOOLEAN,
-                    false,
-                    "Argosy does not support Kafka's tiered storage"),
-            new Config(
                     "unclean.leader.election.enable",
                     BOOLEAN,
                     false,
                     "Raft elects only a replica that has all committed records"));
+
+    /** Returns the settings of a topic that also has partitions in another broker group. */
+    TopicConfigs withOtherHost(TopicConfigs other) {
+        return new TopicConfigs(admin, replicas, host, tiering.and(other.tiering));
+    }
 
     /** Returns the settings of a new topic. */
     TopicInfo defaults() {
@@ -128,6 +127,8 @@ record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse 
         configs.replaceAll(config -> Optional.ofNullable(declared.remove(config.name))
                 .map(config::fromTopic)
                 .orElse(config));
+        declared.remove(TieredStorage.ENABLE);
+        configs.add(tiering.describe(topic));
         List<Config> defaults = variable(defaults());
         for (Config config : variable(topic)) {
             String text = declared.remove(config.name);

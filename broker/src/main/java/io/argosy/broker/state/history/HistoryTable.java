@@ -116,6 +116,20 @@ public final class HistoryTable implements CommandApplier {
                 .map(Located::extent);
     }
 
+    /** Returns the queue's last live extent whose file is offloaded. */
+    public Optional<HistoryExtent> lastOffloadedExtent(int topicId, int queueId) {
+        HistoryManifest manifest = visible;
+        List<HistoryExtent> found = new ArrayList<>(1);
+        if (manifest.fileSet().hasOffloaded(topicId)) {
+            store.scanBackwards(
+                    Family.HISTORY,
+                    extentKey(topicId, queueId, 0, 0),
+                    extentKey(topicId, queueId + 1, 0, 0),
+                    liveExtents(manifest, located -> !located.file.isOffloaded() || !found.add(located.extent)));
+        }
+        return found.stream().findFirst();
+    }
+
     /** Returns the file that a reader of the queue needs after the extent's file. */
     Optional<HistoryFile> fileAfter(Located current) {
         HistoryExtent extent = current.extent;

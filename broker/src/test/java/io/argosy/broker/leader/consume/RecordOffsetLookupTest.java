@@ -69,11 +69,14 @@ class RecordOffsetLookupTest {
 
     @Test
     void emptyQueueAndRecordsWithoutATimeHaveNoMatch() {
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "0@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find))
+                .containsExactly("0@-1", "0@-1", NONE, NONE, "0@-1", NONE);
         broker.publish(timed(-1, -1), 0);
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("0@-1", "2@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find))
+                .containsExactly("0@-1", "2@-1", NONE, NONE, "0@-1", NONE);
         broker.trim(broker.publish(timed(5), 0));
-        assertThat(Stream.of(Target.values()).map(this::find)).containsExactly("3@-1", "3@-1", NONE, NONE);
+        assertThat(Stream.of(Target.values()).map(this::find))
+                .containsExactly("3@-1", "3@-1", NONE, NONE, "3@-1", NONE);
     }
 
     @Test
