@@ -5,9 +5,12 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.log.search.MessageSearch;
 import io.argosy.broker.log.search.MessageSearchHit;
+import io.argosy.broker.log.search.MessageSearchQuery;
 import io.argosy.broker.protocol.remoting.MessageLookupSource;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -21,6 +24,7 @@ import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.grpc.BlockingRpcExecutor;
 import io.argosy.wire.name.HostPortFormat;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +43,12 @@ import java.util.function.LongSupplier;
 final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable {
 
     private static final int THREADS = 2;
+
+    /** RocketMQ's clients wait 15 seconds for a search. */
+    private static final long DOWNLOAD_WAIT_NANOS_MAX = Duration.ofSeconds(12).toNanos();
+
+    /** A lookup that has found so many bytes reads no further page. */
+    private static final long RESULT_BYTES_MAX = 8 << 20;
 
     /** The caller of the broker's own searches. Searches queue by name, so it matches no real user or host. */
     private static final Searcher INTERNAL_SEARCHER = new Searcher("", "this broker");
@@ -126,34 +136,48 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
 
     private void findMessages(
             Searcher searcher, Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
-        runSearch(
-                searcher,
-                query.topic(),
-                topic -> {
-                    List<Message> messages = new ArrayList<>();
-                    for (MessageSearchHit hit : searchWiring
-                            .join()
-                            .findMessages(new io.argosy.broker.log.search.MessageSearchQuery(
-                                    query.id(),
-                                    Set.of(topic.topicId()),
-                                    query.key(),
-                                    MessageFilter.ofTags("*"),
-                                    query.fromMillis(),
-                                    query.toMillis(),
-                                    true,
-                                    query.messagesMax(),
-                                    ""))
-                            .messages()) {
-                        // Skip delayed messages and uncommitted transactional messages, which have no queue offset yet.
-                        if (hit.offset().isPresent() && hit.topicId() == topic.topicId()) {
-                            messages.add(toMessage(
-                                    hit.bytes(), hit.queueId(), hit.offset().getAsLong(), hit.storedMillis()));
-                        }
+        runSearch(searcher, query.topic(), new PagedLookup(query), callback, failed);
+    }
+
+    /** Reads one page, and the following ones if offloaded files interrupt it. After a download, it continues where it has stopped. */
+    private final class PagedLookup implements TopicLookup {
+        private final Query query;
+        private final List<Message> messages = new ArrayList<>();
+        private String pageToken = "";
+        private long sizeBytes;
+
+        PagedLookup(Query query) {
+            this.query = query;
+        }
+
+        @Override
+        public List<Message> findIn(TopicView topic) throws InvalidProtocolBufferException {
+            MessageSearch.Page page;
+            do {
+                page = searchWiring
+                        .join()
+                        .findMessages(new MessageSearchQuery(
+                                query.id(),
+                                Set.of(topic.topicId()),
+                                query.key(),
+                                MessageFilter.ofTags("*"),
+                                query.fromMillis(),
+                                query.toMillis(),
+                                true,
+                                query.messagesMax() - messages.size(),
+                                pageToken));
+                for (MessageSearchHit hit : page.messages()) {
+                    // Skip delayed messages and uncommitted transactional messages, which have no queue offset yet.
+                    if (hit.offset().isPresent() && hit.topicId() == topic.topicId()) {
+                        messages.add(toMessage(
+                                hit.bytes(), hit.queueId(), hit.offset().getAsLong(), hit.storedMillis()));
+                        sizeBytes += hit.bytes().remaining();
                     }
-                    return messages;
-                },
-                callback,
-                failed);
+                }
+                pageToken = page.nextPageToken();
+            } while (page.awaitsDownload() && sizeBytes < RESULT_BYTES_MAX);
+            return messages;
+        }
     }
 
     private void readMessages(
@@ -199,6 +223,17 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             TopicLookup lookup,
             Consumer<List<Message>> callback,
             Consumer<String> failed) {
+        runAttempt(searcher, topic, lookup, callback, failed, nanoClock.getAsLong() + DOWNLOAD_WAIT_NANOS_MAX);
+    }
+
+    /** Queues the lookup, and does so again after each download that it needs, until the deadline. */
+    private void runAttempt(
+            Searcher searcher,
+            String topic,
+            TopicLookup lookup,
+            Consumer<List<Message>> callback,
+            Consumer<String> failed,
+            long deadlineNanos) {
         try {
             searchExecutor.executeFor(searcher.queue, () -> {
                 // Check the caller's read quota when the search starts running, not when it is queued. By then, the
@@ -222,7 +257,13 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                         messages = lookup.findIn(found.get());
                     }
                 } catch (InvalidProtocolBufferException | RuntimeException e) {
-                    failed.accept("messages cannot be looked up now: " + e.getMessage());
+                    FileNotCachedException miss = FileNotCachedException.in(e).orElse(null);
+                    if (miss != null && nanoClock.getAsLong() - deadlineNanos < 0) {
+                        var unused = miss.download()
+                                .thenRun(() -> runAttempt(searcher, topic, lookup, callback, failed, deadlineNanos));
+                    } else {
+                        failed.accept("messages cannot be looked up now: " + e.getMessage());
+                    }
                     return;
                 }
                 if (quota.isPresent()) {

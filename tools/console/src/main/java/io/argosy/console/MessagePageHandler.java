@@ -64,6 +64,7 @@ final class MessagePageHandler {
         int end = Math.min(items.size(), skip + PagedListJson.PAGE_SIZE);
         JsonNode all = found.report().json().path("items");
         ArrayNode page = response.put("whole", found.complete()).putArray("messages");
+        response.setAll(found.report().listFields());
         IntStream.range(skip, end).forEach(index -> page.add(all.get(index)));
         response.set(
                 "blockingTransactions",

@@ -163,7 +163,8 @@ interface ScriptedCluster {
         }
         if (query instanceof FindMessages) {
             return new FindMessages.Result(
-                    new MessageFinder.Result(Samples.mapItems(items, ScriptedCluster::message), true, 0, List.of()),
+                    new MessageFinder.Result(
+                            Samples.mapItems(items, ScriptedCluster::message), true, 0, List.of(), false),
                     Optional.empty());
         }
         if (query instanceof DescribeGroup group) {

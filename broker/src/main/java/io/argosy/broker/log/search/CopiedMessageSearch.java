@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.history.HistoryExtent;
 import io.argosy.broker.state.history.HistoryFile;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
@@ -7,8 +8,10 @@ import io.argosy.broker.state.queue.IsolationLevel;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.saved.SavedQueue;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -18,9 +21,10 @@ import java.util.function.Predicate;
 
 /**
  * Searches the messages whose log entries were trimmed: those in history files, whose filters exclude most files, and saved ones.
- * Results are ordered by the original log positions.
+ * Results are ordered by the original log positions. An offloaded file that is not cached ends the page, or fails the search with a
+ * {@link FileNotCachedException} if the page has made no progress.
  */
-record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
+record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RuledOutFiles ruledOut) {
 
     /** A part of the search. All its messages lie beyond the position, in the direction of the search. */
     private record Task(SearchPosition position, Runnable work) {}
@@ -33,16 +37,18 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
      */
     Optional<SearchPosition> visitMessages(
             SearchMatcher matcher,
+            OffloadedScope scope,
             SearchPosition from,
             SearchPosition to,
             BooleanSupplier over,
             Predicate<MessageLogOccurrence> visitor) {
-        return new Search(matcher, from, to, visitor).run(over);
+        return new Search(matcher, scope, from, to, visitor).run(over);
     }
 
     private final class Search {
 
         private final SearchMatcher matcher;
+        private final OffloadedScope scope;
         private final SearchPosition from;
         private final SearchPosition to;
         private final Predicate<MessageLogOccurrence> visitor;
@@ -53,8 +59,16 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
         /** During an upgrade, a message can be both saved and in a file. It is visited once, because this has passed it. */
         private SearchPosition lastVisited;
 
-        Search(SearchMatcher matcher, SearchPosition from, SearchPosition to, Predicate<MessageLogOccurrence> visitor) {
+        private boolean isInVisitor;
+
+        Search(
+                SearchMatcher matcher,
+                OffloadedScope scope,
+                SearchPosition from,
+                SearchPosition to,
+                Predicate<MessageLogOccurrence> visitor) {
             this.matcher = matcher;
+            this.scope = scope;
             this.from = from;
             this.to = to;
             this.visitor = visitor;
@@ -70,27 +84,61 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                     addOffsets(saved.topicId(), saved.queueId(), saved.firstOffset(), saved.endOffset());
                 }
             }
-            for (HistoryFile file : queues.history().manifest().filesIn(HistoryFile.State.LIVE)) {
-                if (file.topics().stream().anyMatch(part -> matcher.mayBeInTopic(part.topicId()))) {
-                    add(file.firstLogIndex(), file.lastLogIndex(), () -> searchFile(file));
-                }
-            }
+            addFiles();
             while (!tasks.isEmpty() && order.compare(tasks.element().position, to) < 0) {
                 Task task = tasks.remove();
                 if (order.compare(task.position, from) > 0 && over.getAsBoolean()) {
                     return Optional.of(task.position);
                 }
-                task.work.run();
+                try {
+                    task.work.run();
+                } catch (FileNotCachedException miss) {
+                    SearchPosition reached = Collections.max(List.of(task.position, lastVisited), order);
+                    // The visitor may have handled only a part of its message.
+                    if (!scope.isPaged() || isInVisitor || order.compare(reached, from) <= 0) {
+                        throw miss;
+                    }
+                    scope.onPausedForDownload();
+                    return Optional.of(reached);
+                }
             }
             return Optional.empty();
         }
 
+        private void addFiles() {
+            Task firstSkip = null;
+            for (HistoryFile file : queues.history().manifest().filesIn(HistoryFile.State.LIVE)) {
+                if (file.topics().stream().noneMatch(part -> matcher.mayBeInTopic(part.topicId()))) {
+                    continue;
+                }
+                HistoryFile.StoreTimes times = file.offloadedTimes();
+                if (times == null || scope.covers(times.firstMillis(), times.lastMillis())) {
+                    add(file.firstLogIndex(), file.lastLogIndex(), () -> searchFile(file));
+                } else if (scope.wants(times.firstMillis(), times.lastMillis())) {
+                    Task skip = taskOf(file.firstLogIndex(), file.lastLogIndex(), scope::onSkipped)
+                            .orElse(null);
+                    if (skip != null && (firstSkip == null || order.compare(skip.position, firstSkip.position) < 0)) {
+                        firstSkip = skip;
+                    }
+                }
+            }
+            // A search that ends before this task has left nothing out.
+            if (firstSkip != null) {
+                tasks.add(firstSkip);
+            }
+        }
+
         private void add(long firstLogIndex, long lastLogIndex, Runnable work) {
+            taskOf(firstLogIndex, lastLogIndex, work).ifPresent(tasks::add);
+        }
+
+        /** Returns empty if the entries lie before the start of the search. */
+        private Optional<Task> taskOf(long firstLogIndex, long lastLogIndex, Runnable work) {
             SearchPosition low = SearchPosition.before(firstLogIndex);
             SearchPosition high = SearchPosition.after(lastLogIndex);
-            if (order.compare(upwards ? high : low, from) > 0) {
-                tasks.add(new Task(upwards ? low : high, work));
-            }
+            return order.compare(upwards ? high : low, from) > 0
+                    ? Optional.of(new Task(upwards ? low : high, work))
+                    : Optional.empty();
         }
 
         private void searchFile(HistoryFile file) {
@@ -98,8 +146,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
             if (extents.isEmpty()) {
                 throw new NotCommittedException("a history file was replaced during the search");
             }
-            ByteBuffer filter = queues.historyReader().filter(file);
-            if (matcher.mightMatch(new SearchIndexFiles.BloomFilterData(filter, ByteBuffer.allocate(0), false))) {
+            if (mightMatch(file)) {
                 extents.stream()
                         .filter(extent -> matcher.mayBeInTopic(extent.topicId()))
                         .forEach(extent -> add(
@@ -107,6 +154,32 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                                 extent.lastLogIndex(),
                                 () -> addOffsets(
                                         extent.topicId(), extent.queueId(), extent.firstOffset(), extent.endOffset())));
+            }
+        }
+
+        private boolean mightMatch(HistoryFile file) {
+            Optional<String> id = scope.historyId().filter(any -> file.isOffloaded());
+            if (id.isPresent() && ruledOut.contains(file.name(), id.get())) {
+                return false;
+            }
+            if (matcher.mightMatch(
+                    new SearchIndexFiles.BloomFilterData(filterOf(file), ByteBuffer.allocate(0), false))) {
+                return true;
+            }
+            id.ifPresent(excluded -> ruledOut.add(file.name(), excluded));
+            return false;
+        }
+
+        private ByteBuffer filterOf(HistoryFile file) {
+            try {
+                return queues.historyReader().filter(file);
+            } catch (CorruptEntryException e) {
+                if (e instanceof FileNotCachedException || !file.isOffloaded()) {
+                    throw e;
+                }
+                // The original text names a topic of the file, which the caller may not be allowed to see.
+                throw new CorruptEntryException("the backup's store has no intact copy of history file " + file.name()
+                        + "; search another time range, or ask an operator to run 'argosy cluster status'");
             }
         }
 
@@ -144,7 +217,8 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                 return true;
             }
             lastVisited = position;
-            return order.compare(position, to) < 0
+            isInVisitor = true;
+            boolean continues = order.compare(position, to) < 0
                     && (!matcher.matches(message.bytes(), 0, message.bytes().remaining(), topicId)
                             || visitor.test(new MessageLogOccurrence(
                                     message.logIndex(),
@@ -156,6 +230,8 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                                     Optional.empty(),
                                     Optional.empty(),
                                     message.bytes())));
+            isInVisitor = false;
+            return continues;
         }
     }
 }

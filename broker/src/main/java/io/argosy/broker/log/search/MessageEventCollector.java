@@ -75,6 +75,7 @@ final class MessageEventCollector {
     private Optional<ByteBuffer> message = Optional.empty();
     private long firstLogIndex = Long.MAX_VALUE;
     private boolean complete = true;
+    private boolean hasSkippedOffloaded;
 
     MessageEventCollector(MessageSearch messages) {
         this.messages = messages;
@@ -91,6 +92,10 @@ final class MessageEventCollector {
 
     boolean isComplete() {
         return complete;
+    }
+
+    boolean hasSkippedOffloaded() {
+        return hasSkippedOffloaded;
     }
 
     long readBytes() {
@@ -124,6 +129,7 @@ final class MessageEventCollector {
     void collect(MessageHistory.Query query) {
         String id = query.id();
         long last = messages.appliedIndex();
+        OffloadedScope scope = OffloadedScope.ofHistory(id);
         // Search from the creation time in the message ID first. If that finds nothing, search the whole log, because
         // the producer's clock may have been wrong.
         for (SearchPosition from :
@@ -132,12 +138,14 @@ final class MessageEventCollector {
                 complete = messages.visitMatches(
                                 scanner,
                                 SearchMatcher.forMessageId(id),
+                                scope,
                                 from,
                                 SearchPosition.after(last),
                                 occurrence -> !isSelected(occurrence, query) || onOccurrence(occurrence))
                         .isEmpty();
             }
         }
+        hasSkippedOffloaded = scope.hasSkipped();
         if (message.isEmpty()) {
             return;
         }

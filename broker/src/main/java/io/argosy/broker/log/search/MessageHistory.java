@@ -14,13 +14,15 @@ import java.util.function.IntPredicate;
  * @param groupStatuses the state in each consumer group, for each queue position of the message
  * @param complete whether the search covered the whole log; if not, events may be missing
  * @param readBytes the number of log bytes read
+ * @param skippedOffloaded whether offloaded messages were left out, because they are far from the time in the ID
  */
 public record MessageHistory(
         Optional<ByteBuffer> message,
         List<Event> events,
         List<GroupStatus> groupStatuses,
         boolean complete,
-        long readBytes) {
+        long readBytes,
+        boolean skippedOffloaded) {
 
     public MessageHistory {
         events = List.copyOf(events);

@@ -12,6 +12,7 @@ import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
@@ -40,6 +41,8 @@ public record MessageHistoryExplainer(
         MessageEventCollector story = new MessageEventCollector(messages);
         try {
             story.collect(query);
+        } catch (FileNotCachedException e) {
+            throw e; // The caller repeats the search after the download.
         } catch (CorruptEntryException e) {
             throw new NotCommittedException(String.valueOf(e.getMessage())); // The caller tries another replica.
         }
@@ -70,7 +73,8 @@ public record MessageHistoryExplainer(
                 markLastDeliveryAttempts(events, statuses),
                 statuses,
                 story.isComplete(),
-                story.readBytes());
+                story.readBytes(),
+                story.hasSkippedOffloaded());
     }
 
     /**

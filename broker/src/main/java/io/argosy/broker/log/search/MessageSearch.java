@@ -3,6 +3,7 @@ package io.argosy.broker.log.search;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -11,7 +12,7 @@ import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode;
-import io.argosy.wire.batch.MessageIdFormatter;
+import io.argosy.wire.name.ResourceNames;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
@@ -42,9 +43,6 @@ public final class MessageSearch {
 
     private static final Duration HISTORY_SEARCH_TIMEOUT_DEFAULT = Duration.ofSeconds(8);
 
-    /** The allowed skew of client clocks, for searches that use the creation time in a message ID. */
-    private static final long CLOCK_SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
-
     /**
      * One page of search results.
      *
@@ -52,13 +50,17 @@ public final class MessageSearch {
      * @param readBytes the number of log bytes read
      * @param diskBytes the part of {@code readBytes} that was not in the broker's cache
      * @param logEndPageToken the token of the log's end at the time of the search, from which a caller can poll for new messages
+     * @param skippedOffloaded whether offloaded messages were left out, because the query has no time range that covers them
+     * @param awaitsDownload whether the page has ended early, because the next one needs an offloaded file
      */
     public record Page(
             List<MessageSearchHit> messages,
             String nextPageToken,
             long readBytes,
             long diskBytes,
-            String logEndPageToken) {
+            String logEndPageToken,
+            boolean skippedOffloaded,
+            boolean awaitsDownload) {
         public Page {
             messages = List.copyOf(messages);
         }
@@ -87,13 +89,15 @@ public final class MessageSearch {
         this.messageExtractor = new EntryMessageExtractor(sources.topics, sources.queues);
         this.topicPages = new TopicMessagePager(sources.queues, sources.reader);
         this.trimmedMessageSearch = new TrimmedMessageSearch(
-                new TrimmedPendingSearch(sources.pendingTable), new CopiedMessageSearch(sources.queues, topicPages));
+                new TrimmedPendingSearch(sources.pendingTable),
+                new CopiedMessageSearch(sources.queues, topicPages, new RuledOutFiles()));
     }
 
     /**
      * Returns one page of the messages that match the query.
      *
      * @throws IllegalArgumentException if the query's continuation token is invalid
+     * @throws FileNotCachedException if the caller must repeat the call after a download
      */
     public Page find(MessageSearchQuery query) {
         Optional<SearchPosition> next =
@@ -115,6 +119,8 @@ public final class MessageSearch {
         Page page;
         try {
             page = find(query, isAhead ? Optional.of(end) : next, end);
+        } catch (FileNotCachedException e) {
+            throw e;
         } catch (RaftNode.CorruptEntryException e) {
             throw new RaftNode.NotCommittedException(
                     String.valueOf(e.getMessage())); // The caller tries another replica.
@@ -122,7 +128,14 @@ public final class MessageSearch {
             throw e.getCause() instanceof RaftNode.NotCommittedException unreadable ? unreadable : e;
         }
         SearchPosition after = isAhead && !query.newestFirst() ? next.get() : end;
-        return new Page(page.messages(), page.nextPageToken(), page.readBytes(), page.diskBytes(), after.toString());
+        return new Page(
+                page.messages(),
+                page.nextPageToken(),
+                page.readBytes(),
+                page.diskBytes(),
+                after.toString(),
+                page.skippedOffloaded(),
+                page.awaitsDownload());
     }
 
     private Page find(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
@@ -133,8 +146,12 @@ public final class MessageSearch {
             return findByKey(query, next, end);
         }
         long endNanos = nanoClock.getAsLong() + SEARCH_DURATION_MAX.toNanos();
+        // The commands for dead letters list the whole queue, with a filter.
+        boolean readsInSequence =
+                query.filter().matchesAll() || ResourceNames.isDlqTopic(sources.topics.nameOf(query.topicId()));
         return topicPages.readPage(
                 query,
+                OffloadedScope.of(query, readsInSequence),
                 sources.topics.topic(query.topicId()).map(TopicView::queueCount).orElse(0),
                 next,
                 end,
@@ -144,18 +161,19 @@ public final class MessageSearch {
     /** Starts at the time encoded in the ID. Falls back to earlier entries, as the producer's clock may be off. */
     private Page findById(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
         IndexedLogScanner search = newScanner();
-        SearchPageBuilder page = new SearchPageBuilder(query);
+        OffloadedScope scope = OffloadedScope.of(query, /* readsInSequence= */ false);
+        SearchPageBuilder page = new SearchPageBuilder(query, scope);
         long begin = earliestIndex(query.id());
         SearchMatcher matcher = SearchMatcher.forMessageId(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
-            Optional<SearchPosition> rest =
-                    visitMatches(search, matcher, next.orElse(SearchPosition.before(begin)), end, collector(page));
+            Optional<SearchPosition> rest = visitMatches(
+                    search, matcher, scope, next.orElse(SearchPosition.before(begin)), end, collector(page));
             if (rest.isPresent() || !page.isEmpty()) {
                 return buildPage(page, search, rest);
             }
         }
         SearchPosition from = next.filter(at -> at.logIndex() < begin).orElse(SearchPosition.before(begin));
-        return buildPage(page, search, visitMatches(search, matcher, from, LOG_START, collector(page)));
+        return buildPage(page, search, visitMatches(search, matcher, scope, from, LOG_START, collector(page)));
     }
 
     /**
@@ -168,6 +186,7 @@ public final class MessageSearch {
     Optional<SearchPosition> visitMatches(
             IndexedLogScanner search,
             SearchMatcher matcher,
+            OffloadedScope scope,
             SearchPosition from,
             SearchPosition to,
             Predicate<MessageLogOccurrence> visitor) {
@@ -187,7 +206,7 @@ public final class MessageSearch {
             }
             Optional<SearchPosition> rest = inLog
                     ? search.visitMessages(messageExtractor, matcher, begin, end, noting)
-                    : trimmedMessageSearch.visitMessages(matcher, begin, end, search::isLimitReached, noting);
+                    : trimmedMessageSearch.visitMessages(matcher, scope, begin, end, search::isLimitReached, noting);
             if (rest.isPresent() || enough[0]) {
                 return rest;
             }
@@ -205,18 +224,16 @@ public final class MessageSearch {
 
     /** Estimates the earliest log index that can contain the message, from the time encoded in its ID. */
     long earliestIndex(String id) {
-        return id.matches("01[0-9A-F]{32}")
-                ? Math.min(
-                        appliedIndex(),
-                        indexAtTime(
-                                MessageIdFormatter.createdAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
-                                        - CLOCK_SKEW_MILLIS))
+        OptionalLong createdMillis = OffloadedScope.createdMillis(id);
+        return createdMillis.isPresent()
+                ? Math.min(appliedIndex(), indexAtTime(createdMillis.getAsLong() - OffloadedScope.CLOCK_SKEW_MILLIS))
                 : firstIndex();
     }
 
     private Page findByKey(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
         IndexedLogScanner search = newScanner();
-        SearchPageBuilder page = new SearchPageBuilder(query);
+        OffloadedScope scope = OffloadedScope.of(query, /* readsInSequence= */ false);
+        SearchPageBuilder page = new SearchPageBuilder(query, scope);
         long first = firstIndex();
         long since = query.fromMillis() <= 0 ? first : indexAtTime(query.fromMillis());
         SearchPosition low = since == first ? LOG_START : SearchPosition.before(since);
@@ -229,7 +246,9 @@ public final class MessageSearch {
         SearchMatcher matcher =
                 SearchMatcher.forKey(query.topicIds(), query.key().orElseThrow());
         return buildPage(
-                page, search, isOver ? Optional.empty() : visitMatches(search, matcher, from, to, collector(page)));
+                page,
+                search,
+                isOver ? Optional.empty() : visitMatches(search, matcher, scope, from, to, collector(page)));
     }
 
     /** An imported message is older than its entry, so a search by time must include all entries of the import. */

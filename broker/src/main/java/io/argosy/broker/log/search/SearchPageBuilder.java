@@ -12,13 +12,15 @@ final class SearchPageBuilder {
     static final long BYTES_MAX = 8 << 20;
 
     private final MessageSearchQuery query;
+    private final OffloadedScope scope;
     private final List<MessageSearchHit> hits = new ArrayList<>();
     private final ProtoMessageValidator validator = new ProtoMessageValidator();
     private long bytes;
     private Optional<SearchPosition> lastPosition = Optional.empty();
 
-    SearchPageBuilder(MessageSearchQuery query) {
+    SearchPageBuilder(MessageSearchQuery query, OffloadedScope scope) {
         this.query = query;
+        this.scope = scope;
     }
 
     boolean isFull() {
@@ -44,6 +46,13 @@ final class SearchPageBuilder {
     /** {@code rest} is the position at which to resume if the search stopped before the page was full. */
     MessageSearch.Page build(Optional<SearchPosition> rest, long readBytes, long diskBytes) {
         Optional<SearchPosition> next = isFull() ? lastPosition : rest;
-        return new MessageSearch.Page(hits, next.map(SearchPosition::toString).orElse(""), readBytes, diskBytes, "");
+        return new MessageSearch.Page(
+                hits,
+                next.map(SearchPosition::toString).orElse(""),
+                readBytes,
+                diskBytes,
+                "",
+                scope.hasSkipped(),
+                scope.hasPausedForDownload() && !isFull());
     }
 }

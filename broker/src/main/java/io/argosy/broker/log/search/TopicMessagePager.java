@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.HeldBackRanges;
 import io.argosy.broker.state.queue.IsolationLevel;
@@ -13,7 +14,9 @@ import io.argosy.raft.RaftNode.TrimmedException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
@@ -44,37 +47,94 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      */
     MessageSearch.Page readPage(
             MessageSearchQuery query,
+            OffloadedScope scope,
             int queueCount,
             Optional<SearchPosition> next,
             SearchPosition end,
             LongPredicate over) {
-        SearchPageBuilder page = new SearchPageBuilder(query);
-        Comparator<QueueHead> order = Comparator.comparing(QueueHead::firstPosition);
-        PriorityQueue<QueueHead> heads = new PriorityQueue<>(query.newestFirst() ? order.reversed() : order);
-        for (int queueId = 0; queueId < queueCount; queueId++) {
-            queueHeadInQueryOrder(query, queueId, startOffset(query, queueId, next, end), end)
+        return new Listing(query, scope, end).readPage(queueCount, next, over);
+    }
+
+    /** The reading of one page. */
+    private final class Listing {
+        private final MessageSearchQuery query;
+        private final OffloadedScope scope;
+        private final SearchPosition end;
+        private final SearchPageBuilder page;
+        private final PriorityQueue<QueueHead> heads;
+
+        /** By queue ID, the offset below which the listing skips the messages, because they are offloaded. */
+        private final Map<Integer, Long> skippedEnds = new HashMap<>();
+
+        private Optional<SearchPosition> lastRead = Optional.empty();
+        private long bytes;
+
+        Listing(MessageSearchQuery query, OffloadedScope scope, SearchPosition end) {
+            this.query = query;
+            this.scope = scope;
+            this.end = end;
+            this.page = new SearchPageBuilder(query, scope);
+            Comparator<QueueHead> order = Comparator.comparing(QueueHead::firstPosition);
+            this.heads = new PriorityQueue<>(query.newestFirst() ? order.reversed() : order);
+        }
+
+        MessageSearch.Page readPage(int queueCount, Optional<SearchPosition> next, LongPredicate over) {
+            for (int queueId = 0; queueId < queueCount; queueId++) {
+                findSkippedEnd(queueId);
+                addHead(queueId, startOffset(query, queueId, next, end));
+            }
+            Optional<SearchPosition> rest = Optional.empty();
+            try {
+                while (!heads.isEmpty() && !page.isFull() && rest.isEmpty()) {
+                    readHead(heads.remove());
+                    if (over.test(bytes)) {
+                        rest = Optional.ofNullable(heads.peek())
+                                .map(following -> positionBefore(following, query.newestFirst()));
+                    }
+                }
+            } catch (FileNotCachedException miss) {
+                rest = Optional.of(lastRead.orElseThrow(() -> miss));
+                scope.onPausedForDownload();
+            }
+            return page.build(rest, bytes, 0);
+        }
+
+        private void findSkippedEnd(int queueId) {
+            if (!scope.coversAllThatItWants()) {
+                queues.history()
+                        .lastOffloadedExtent(query.topicId(), queueId)
+                        .filter(extent -> extent.endOffset() > queues.minOffset(query.topicId(), queueId)
+                                && extent.lastMillis() >= query.fromMillis())
+                        .ifPresent(extent -> skippedEnds.put(queueId, extent.endOffset()));
+            }
+        }
+
+        private void addHead(int queueId, long offset) {
+            long skippedEnd = skippedEnds.getOrDefault(queueId, -1L);
+            if (query.newestFirst() ? offset <= skippedEnd : offset < skippedEnd) {
+                scope.onSkipped();
+                if (query.newestFirst()) {
+                    return;
+                }
+            }
+            queueHeadInQueryOrder(query, queueId, Math.max(offset, skippedEnd), end)
                     .ifPresent(heads::add);
         }
-        long bytes = 0;
-        Optional<SearchPosition> rest = Optional.empty();
-        while (!heads.isEmpty() && !page.isFull() && rest.isEmpty()) {
-            QueueHead head = heads.remove();
+
+        private void readHead(QueueHead head) {
             List<StoredMessage> messages =
                     read(query.topicId(), head.queueId, limitToPage(head.range, query), query.newestFirst());
             for (StoredMessage message : messages) {
                 bytes += message.bytes().remaining();
                 if (!page.isFull()) {
                     page.add(toHit(message, query.topicId(), head.queueId), position(message));
+                    lastRead = Optional.of(position(message));
                 }
             }
-            queueHeadInQueryOrder(query, head.queueId, nextOffset(head.range, messages, query.newestFirst()), end)
-                    .ifPresent(heads::add);
-            if (over.test(bytes)) {
-                rest = Optional.ofNullable(heads.peek())
-                        .map(following -> positionBefore(following, query.newestFirst()));
+            if (!page.isFull()) {
+                addHead(head.queueId, nextOffset(head.range, messages, query.newestFirst()));
             }
         }
-        return page.build(rest, bytes, 0);
     }
 
     /** Returns the offset at which to continue. Skips the whole range if none of its messages was readable. */
@@ -119,10 +179,13 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         if (!new HeldBackRanges(queues, topicId, queueId).isCommitted(range)) {
             return List.of();
         }
-        List<StoredMessage> messages =
-                new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
-                        .exceptionally(failure -> emptyIfMissing(failure, topicId, range))
-                        .join());
+        List<StoredMessage> messages;
+        try {
+            messages = new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
+                    .join());
+        } catch (CompletionException e) {
+            return emptyIfMissing(e, topicId, range);
+        }
         messages.removeIf(message -> message.isLost() || message.offset() >= range.endOffset());
         if (!newestFirst || messages.isEmpty()) {
             return messages;
@@ -137,15 +200,19 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return messages;
     }
 
-    private List<StoredMessage> emptyIfMissing(Throwable failure, int topicId, ConsecutiveMessageRange range) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    private List<StoredMessage> emptyIfMissing(
+            CompletionException failure, int topicId, ConsecutiveMessageRange range) {
+        Throwable cause = failure.getCause();
+        if (cause instanceof FileNotCachedException miss) {
+            throw miss;
+        }
         if (cause instanceof CorruptEntryException corrupt && range.logIndex() <= queues.movedIndex(topicId)) {
             throw new NotCommittedException(String.valueOf(corrupt.getMessage()));
         }
         if (cause instanceof CorruptEntryException || cause instanceof TrimmedException) {
             return List.of();
         }
-        throw new CompletionException(cause);
+        throw failure;
     }
 
     /** Returns the queue offset at which the page starts. A newest-first query reads the messages below this offset. */

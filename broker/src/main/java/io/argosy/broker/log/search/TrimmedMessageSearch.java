@@ -15,6 +15,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, CopiedMes
      */
     Optional<SearchPosition> visitMessages(
             SearchMatcher matcher,
+            OffloadedScope scope,
             SearchPosition from,
             SearchPosition to,
             BooleanSupplier over,
@@ -38,6 +39,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, CopiedMes
         };
         Optional<SearchPosition> copiedRest = copiedMessageSearch.visitMessages(
                 matcher,
+                scope,
                 from,
                 to,
                 over,

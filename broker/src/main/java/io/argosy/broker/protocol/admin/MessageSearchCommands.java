@@ -9,6 +9,7 @@ import io.argosy.broker.log.search.MessageSearchQuery;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.history.FileNotCachedException;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.StoreClosedException;
@@ -50,6 +51,8 @@ final class MessageSearchCommands {
     private static final Logger log = LoggerFactory.getLogger(MessageSearchCommands.class);
 
     private static final int LIMIT_MAX = 1000;
+    private static final String SKIPPED_OFFLOADED_NOTE =
+            "offloaded messages were searched only near the time in the ID, if it has one";
     private static final long WAIT_MILLIS = 1000;
 
     /** A topic ID that matches no topic, because real IDs start at 1. */
@@ -142,7 +145,9 @@ final class MessageSearchCommands {
                     request.getNext(),
                     request.getWithHeldBack()));
             addFoundMessages(page.messages(), response);
-            response.setNext(page.nextPageToken()).setEnd(page.logEndPageToken());
+            response.setNext(page.nextPageToken())
+                    .setEnd(page.logEndPageToken())
+                    .setSkippedOffloaded(page.skippedOffloaded());
             if (!isUserSearchingByIdOrKey(request.getKey())
                     && (response.getMessagesCount() > 0 || !isUserSearchingByIdOrKey(request.getMessageId()))) {
                 response.setReadBytes(page.readBytes()).setDiskBytes(page.diskBytes());
@@ -194,7 +199,9 @@ final class MessageSearchCommands {
             if (!response.getMessage().isEmpty() || !isUserSearchingByIdOrKey(request.getMessageId())) {
                 response.setReadBytes(history.readBytes());
             }
-            return AdminResponses.OK;
+            return response.getMessage().isEmpty() && history.skippedOffloaded()
+                    ? AdminResponses.status(AdminCode.ADMIN_CODE_OK, SKIPPED_OFFLOADED_NOTE)
+                    : AdminResponses.OK;
         });
     }
 
@@ -304,7 +311,7 @@ final class MessageSearchCommands {
     private static AdminStatus runSearch(Supplier<AdminStatus> search) {
         try {
             return search.get();
-        } catch (NotCommittedException | StatusRuntimeException | StoreClosedException e) {
+        } catch (NotCommittedException | FileNotCachedException | StatusRuntimeException | StoreClosedException e) {
             throw e;
         } catch (IllegalFilterException | IllegalArgumentException e) {
             return AdminResponses.invalid(String.valueOf(e.getMessage()));

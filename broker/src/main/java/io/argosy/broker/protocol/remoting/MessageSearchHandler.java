@@ -121,7 +121,9 @@ record MessageSearchHandler(
     private void findMessages(RemotingRequest request, String topic, String id, String key) {
         String full = requireReadable(request, topic);
         int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.longFieldOr("maxNum", MESSAGES_MAX)));
-        long to = Math.min(request.longFieldOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
+        long end = request.longFieldOr("endTimestamp", Long.MAX_VALUE);
+        // An open end must stay open, because only a range with both ends covers offloaded messages.
+        long to = end == Long.MAX_VALUE ? end : Math.min(end, clock.millis() + 1000);
         long from = Math.max(0, request.longFieldOr("beginTimestamp", 0));
         var query = new MessageLookupSource.Query(full, id, key, from, to, max);
         lookupSourceOf(request)

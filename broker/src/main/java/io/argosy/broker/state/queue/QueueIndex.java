@@ -522,10 +522,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
         // Fast path: a client that tails a topic polls all of its queues, and most have no new messages.
+        // The binary search passes offloaded files without downloading them.
         if (low == high
-                || reader.lastRangeBelow(topicId, queueId, high)
-                        .filter(range -> range.logIndex() < logIndex)
-                        .isPresent()) {
+                || (!movedRows.isOffloaded(topicId, queueId, high - 1)
+                        && reader.lastRangeBelow(topicId, queueId, high)
+                                .filter(range -> range.logIndex() < logIndex)
+                                .isPresent())) {
             return high;
         }
         return reader.binarySearchOffset(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);

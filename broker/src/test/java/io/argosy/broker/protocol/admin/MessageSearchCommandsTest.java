@@ -30,7 +30,8 @@ import org.junit.jupiter.api.Test;
 
 class MessageSearchCommandsTest {
 
-    private static final MessageSearch.Page EMPTY_PAGE = new MessageSearch.Page(List.of(), "", 0, 0, "1:0");
+    private static final MessageSearch.Page EMPTY_PAGE =
+            new MessageSearch.Page(List.of(), "", 0, 0, "1:0", false, false);
 
     /** With the cluster secret. */
     private static final AdminCaller OPERATOR = new AdminCaller(
@@ -57,7 +58,7 @@ class MessageSearchCommandsTest {
 
                     @Override
                     public MessageHistory history(MessageHistory.Query query) {
-                        return new MessageHistory(Optional.empty(), List.of(), List.of(), true, 0);
+                        return new MessageHistory(Optional.empty(), List.of(), List.of(), true, 0, false);
                     }
                 },
                 new AccessAuditor(InstantSource.system()));

@@ -59,6 +59,7 @@ public final class MessageCommand extends ParentCommand {
             name = "get",
             description = {
                 "Shows a message by its ID. Also finds delayed messages that are not due yet.",
+                "Offloaded messages are searched within five minutes of the time in the ID, or from --from to --to.",
                 "Exits with code 4 if the message does not exist."
             },
             footer = "argosy message get 01F2A4C6E8001A2B3C0A1B2C3D00000001")
@@ -75,6 +76,7 @@ public final class MessageCommand extends ParentCommand {
                 .thenComparing(DisplayMessage::storedAt, Comparator.reverseOrder());
 
         private static final int PREVIEW_BYTES = 256;
+        private static final int COPIES_MAX = 100;
 
         @Parameters(
                 paramLabel = "ID",
@@ -93,10 +95,20 @@ public final class MessageCommand extends ParentCommand {
         @Option(names = "--save-body", paramLabel = "FILE", description = "Write the exact body to this new file")
         private @Nullable Path bodyFile;
 
+        @Option(
+                names = "--from",
+                paramLabel = "TIME",
+                description = "Search only messages stored at or after this time: " + TimeArgumentParser.EXAMPLES)
+        private String fromTime = "";
+
+        @Option(names = "--to", paramLabel = "TIME", description = "Search only messages stored before this time")
+        private String toTime = "";
+
         @Override
         public void run() {
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             boolean complete = true;
+            boolean skippedOffloaded = false;
             for (String wanted : MessageFinder.idSpellings(id)) {
                 Result result = search(wanted, fanOut);
                 Optional<DisplayMessage> message = result.messages().stream()
@@ -109,14 +121,17 @@ public final class MessageCommand extends ParentCommand {
                     return;
                 }
                 complete &= result.complete();
+                skippedOffloaded |= result.skippedOffloaded();
             }
-            throw MessageFinder.notFound(id.strip(), complete, fanOut);
+            throw MessageFinder.notFound(id.strip(), complete, skippedOffloaded, fanOut);
         }
 
         private Result search(String wanted, BrokerGroupFanOut fanOut) {
-            var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
+            var byId = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
+            var query = new FindMessages(byId, fromTime, toTime, COPIES_MAX);
+            FindMessagesRequest request = query.buildRequest();
             try (AdminClient admin = connection.openAdminClient()) {
-                return new MessageFinder(admin, fanOut).find(admin.groups(), request, 100);
+                return new MessageFinder(admin, fanOut).find(admin.groups(), request, query.limit());
             }
         }
 
@@ -201,6 +216,7 @@ public final class MessageCommand extends ParentCommand {
                 "Finds messages by message key, such as an order number, and lists them newest first.",
                 "If you omit the topic, the command searches all topics that you may read. It then also"
                         + " shows the state of each message in every consumer group.",
+                "Offloaded messages are searched only with both --from and --to.",
                 "Exits with code 5 if the search did not finish within --timeout."
             },
             footer = "argosy message query orders --key order-13")
@@ -303,7 +319,7 @@ public final class MessageCommand extends ParentCommand {
 
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             FindMessages.Result search = connection.run(query, fanOut);
-            connection.output().printList(search.toListResult());
+            connection.output().printListWith(search.toListResult(), search.listFields());
             if (search.unknownOutcomeCount() > 0) {
                 connection.printNote("argosy: the state of " + search.unknownOutcomeCount()
                         + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
@@ -320,8 +336,14 @@ public final class MessageCommand extends ParentCommand {
                 result.blocking().forEach(blocking -> connection.printNote(HeldBackFormat.note(blocking)));
                 connection.printNote("argosy: the records of open transactions are not shown");
             }
+            if (result.skippedOffloaded()) {
+                connection.printNote("argosy: offloaded messages were not searched. To include them, pass both --from"
+                        + " and --to; the broker then downloads all files of that time range");
+            }
             if (result.complete()) {
-                if (result.messages().isEmpty() && connection.output().isTable()) {
+                if (result.messages().isEmpty()
+                        && !result.skippedOffloaded()
+                        && connection.output().isTable()) {
                     connection.printNote("argosy: " + noMatchText(request));
                 }
                 return fanOut.exitCode();

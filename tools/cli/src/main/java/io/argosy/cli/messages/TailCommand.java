@@ -139,9 +139,17 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
             FindMessagesResponse response = fetchPage(admin, group, page.setNext(following));
             response.getMessagesList().forEach(found -> messages.add(toMessage(admin, group, found)));
             reportOnce(group, response.getBlockingTransactionsList().stream());
+            reportSkippedOffloaded(group, response);
             following = response.getNext();
         } while (!following.isEmpty() && messages.size() < lines && System.nanoTime() - endNanos < 0);
         return new NewestMessages(messages, end, following.isEmpty() || messages.size() >= lines);
+    }
+
+    private void reportSkippedOffloaded(Group group, FindMessagesResponse response) {
+        if (response.getSkippedOffloaded()) {
+            connection.printNote("argosy: the filter was not applied to the offloaded messages of broker group "
+                    + group.name() + ". To search them, run 'argosy message list' with --from and --to");
+        }
     }
 
     /** Returns the token before the topic's open Kafka transactions. A later one would skip the messages that they hold back. */
@@ -171,6 +179,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
         }
         pageTokens.put(group.name(), response.getNext().isEmpty() ? response.getEnd() : response.getNext());
         reportOnce(group, response.getBlockingTransactionsList().stream().filter(HeldBackFormat::isLasting));
+        reportSkippedOffloaded(group, response);
         return !response.getNext().isEmpty();
     }
 

@@ -81,11 +81,28 @@ public final class ResultPrinter {
     }
 
     public void printList(String kind, List<ObjectNode> items, Supplier<String> text) {
+        printList(kind, items, JsonDocuments.newObject(), text);
+    }
+
+    /** Prints a list with further fields of the JSON or YAML document. The other formats omit them. */
+    public <T> void printListWith(ListResult<T> rows, ObjectNode listFields) {
+        printList(
+                rows.itemKind(),
+                rows.items().stream().map(rows.fields()::json).toList(),
+                listFields,
+                () -> TerminalTable.render(rows.fields(), rows.items()));
+    }
+
+    private void printList(String kind, List<ObjectNode> items, ObjectNode listFields, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());
-            case JSON -> out.println(prettyJson(unavailable.addTo(JsonDocuments.listDocument(kind, items))));
+            case JSON ->
+                out.println(prettyJson(unavailable.addTo(
+                        JsonDocuments.listDocument(kind, items).setAll(listFields))));
             case JSONL -> items.forEach(item -> out.println(document(kind, item)));
-            case YAML -> out.print(toYaml(unavailable.addTo(JsonDocuments.listDocument(kind, items))));
+            case YAML ->
+                out.print(toYaml(unavailable.addTo(
+                        JsonDocuments.listDocument(kind, items).setAll(listFields))));
         }
         out.flush();
     }

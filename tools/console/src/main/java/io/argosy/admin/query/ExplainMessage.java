@@ -97,13 +97,19 @@ public record ExplainMessage(String id, String topic, String group)
                         .setTopic(topic)
                         .setGroup(group)
                         .build();
-                parts.addAll(fanOut.queryWithLeaderCheck(admin, stub -> stub.explainMessage(request)));
+                parts.addAll(fanOut.queryWithLeaderCheck(
+                        admin,
+                        fanOut.groups(admin),
+                        host -> admin.request(host, stub -> stub.explainMessage(request))));
             }
         }
         if (!group.isEmpty() && parts.stream().allMatch(part -> lacksGroup(part.response()))) {
             requireGroup(admin);
         }
         boolean partial = parts.stream().anyMatch(part -> part.response().getPartial());
+        // A successful response has a note only if it has not found the message, and has left out offloaded ones.
+        boolean skippedOffloaded = parts.stream()
+                .anyMatch(part -> !part.response().getStatus().getMessage().isEmpty());
         return parts.stream()
                 .filter(part -> !part.response().getMessage().isEmpty())
                 .map(part -> new Result(
@@ -117,7 +123,7 @@ public record ExplainMessage(String id, String topic, String group)
                                         List.of(part),
                                         history -> places(history).map(MessagePlace::getTopic))))
                 .findFirst()
-                .orElseThrow(() -> MessageFinder.notFound(id.strip(), !partial, fanOut));
+                .orElseThrow(() -> MessageFinder.notFound(id.strip(), !partial, skippedOffloaded, fanOut));
     }
 
     /**

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
@@ -50,7 +51,13 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
 
         @Override
         public ObjectNode json() {
-            return toListResult().json();
+            return toListResult().json().setAll(listFields());
+        }
+
+        /** Returns the fields that describe the whole list. */
+        public ObjectNode listFields() {
+            ObjectNode fields = JsonDocuments.newObject();
+            return matches.skippedOffloaded() ? fields.put("skippedOffloaded", true) : fields;
         }
     }
 

@@ -29,9 +29,14 @@ public final class MessageFinder {
      * @param complete whether the search finished before the timeout
      * @param readBytes the number of log bytes scanned
      * @param blocking some of the searched queues that an open Kafka transaction holds back
+     * @param skippedOffloaded whether offloaded messages were left out for lack of a time range
      */
     public record Result(
-            List<DisplayMessage> messages, boolean complete, long readBytes, List<BlockingTransaction> blocking) {
+            List<DisplayMessage> messages,
+            boolean complete,
+            long readBytes,
+            List<BlockingTransaction> blocking,
+            boolean skippedOffloaded) {
 
         public Result {
             messages = List.copyOf(messages);
@@ -81,12 +86,17 @@ public final class MessageFinder {
      * Returns the failure of a search that has found no message with the ID.
      *
      * @param complete whether the whole log of each responding broker group was searched
+     * @param skippedOffloaded whether offloaded messages were left out
      */
-    public static CommandFailure notFound(String id, boolean complete, BrokerGroupFanOut fanOut) {
+    public static CommandFailure notFound(
+            String id, boolean complete, boolean skippedOffloaded, BrokerGroupFanOut fanOut) {
         String reason;
         if (complete && !fanOut.missingGroups().isEmpty()) {
             reason = "no message with the ID " + id + " was found, but it may be in broker group "
                     + String.join(", ", fanOut.missingGroups()) + ", which is unavailable";
+        } else if (complete && skippedOffloaded) {
+            reason = "no message with the ID " + id + " was found, but offloaded messages were searched only near the"
+                    + " time in the ID, if it has one. To search others, run 'argosy message get' with --from and --to";
         } else if (complete) {
             reason = "no message has the ID " + id
                     + ". The message may have been deleted or compacted, or you may lack the describe permission on its topic";
@@ -106,6 +116,7 @@ public final class MessageFinder {
         List<DisplayMessage> messages = new ArrayList<>();
         List<BlockingTransaction> blocking = new ArrayList<>();
         boolean complete = true;
+        boolean skippedOffloaded = false;
         long readBytes = 0;
 
         for (GroupResult<Result> part :
@@ -118,12 +129,14 @@ public final class MessageFinder {
                             found -> found.messages.stream().map(DisplayMessage::topic));
             part.response().messages.forEach(message -> messages.add(message.withPartition(partitions)));
             blocking.addAll(part.response().blocking);
+            skippedOffloaded |= part.response().skippedOffloaded;
             complete &= part.response().complete;
             readBytes += part.response().readBytes;
         }
         Comparator<DisplayMessage> byTime = Comparator.comparing(DisplayMessage::storedAt);
         messages.sort(request.getNewestFirst() ? byTime.reversed() : byTime);
-        return new Result(messages.subList(0, Math.min(limit, messages.size())), complete, readBytes, blocking);
+        return new Result(
+                messages.subList(0, Math.min(limit, messages.size())), complete, readBytes, blocking, skippedOffloaded);
     }
 
     private static boolean searchesAllTopics(FindMessagesRequest request) {
@@ -167,6 +180,7 @@ public final class MessageFinder {
         long readBytes = 0;
 
         String next = "";
+        boolean skippedOffloaded = false;
         List<BlockingTransaction> blocking;
         do {
             FindMessagesRequest page = request.toBuilder()
@@ -185,8 +199,9 @@ public final class MessageFinder {
             }
             readBytes += response.getReadBytes();
 
+            skippedOffloaded |= response.getSkippedOffloaded();
             next = response.getNext();
         } while (!next.isEmpty() && messages.size() < limit && System.nanoTime() - endNanos < 0);
-        return new Result(messages, next.isEmpty() || messages.size() >= limit, readBytes, blocking);
+        return new Result(messages, next.isEmpty() || messages.size() >= limit, readBytes, blocking, skippedOffloaded);
     }
 }

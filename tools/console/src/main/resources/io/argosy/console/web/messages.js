@@ -63,6 +63,7 @@ const liveNote = () => h('span', { 'data-live': true }, L(`Shows the newest mess
 
 const pager = (a, query) => !query.get('live') && (a.older || query.get('to')) && h('div.pager.w12', {}, query.get('to') && h('a', { href: changed(query, { to: '', skip: '' }) }, L('Newest', '最新')), a.older && h('a', { href: changed(query, a.older) }, L('Older', '更早的')));
 
+const skippedOffloadedNote = () => L('Offloaded messages were not searched. To include them, set both ends of the time range.', '未查找已卸载的消息。要包含它们，请同时指定时间范围的起点和终点。');
 const partialSearchNote = () => L('The search did not cover the whole log. Narrow the time range.', '尚未查找全部日志：请指定时间以缩小范围。');
 
 routes.messages = (resource, query) => (resource ? historyPage(resource, query.get('topic')) : page('messages', search(query), L('Messages', '消息'), cliArgs(query), a => {
@@ -76,9 +77,9 @@ routes.messages = (resource, query) => (resource ? historyPage(resource, query.g
   return [
     pageHeader({
       title: L('Messages', '消息'), cli: cliArgs(effectiveQuery), acts: [liveToggle(effectiveQuery), actionButton(L('Send a message', '发送消息'), () => produce(topic, a.type))],
-      sentence: live ? say('Live tail of {t}.', '正在实时跟踪 {t}。', { t: b(topic) }) : key ? (list.length && (a.older || query.get('to')) ? say('Messages of {t} with the key {k}.', '{t} 中键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }) : list.length ? say('{n} {m} of {t} {have} the key {k}.', '{t} 中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), have: one(list.length, 'has', 'have'), t: topic, k: b(h('bdi', {}, key)) }) : say('No message of {t} has the key {k}.', '{t} 中没有键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }))
+      sentence: live ? say('Live tail of {t}.', '正在实时跟踪 {t}。', { t: b(topic) }) : key ? (list.length && (a.older || query.get('to')) ? say('Messages of {t} with the key {k}.', '{t} 中键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }) : list.length ? say('{n} {m} of {t} {have} the key {k}.', '{t} 中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), have: one(list.length, 'has', 'have'), t: topic, k: b(h('bdi', {}, key)) }) : a.skippedOffloaded ? say('No message with the key {k} was found.', '未找到键为 {k} 的消息。', { k: b(h('bdi', {}, key)) }) : say('No message of {t} has the key {k}.', '{t} 中没有键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }))
         : list.length ? (search(query).get('to') ? say('Messages of {t} in this time range.', '{t} 在此时间范围内的消息。', { t: b(topic) }) : say('Newest messages of {t}.', '{t} 的最新消息。', { t: b(topic) })) : say('{t} has no matching messages.', '{t} 中没有符合条件的消息。', { t: b(topic) }),
-      more: live ? liveNote() : a.whole ? key && h('a', { href: changed(effectiveQuery, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : partialSearchNote(),
+      more: live ? liveNote() : a.skippedOffloaded ? skippedOffloadedNote() : a.whole ? key && h('a', { href: changed(effectiveQuery, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : partialSearchNote(),
     }),
     searchForm(effectiveQuery, topic),
     heldBackQueues(a),
@@ -118,12 +119,12 @@ function keySearchPage(a, query) {
   return [
     pageHeader({
       title: L('Messages', '消息'), cli: cliArgs(query),
-      sentence: !list.length ? (a.whole ? say('No message has the key {k}.', '没有键为 {k} 的消息。', { k }) : say('No message with the key {k} was found.', '未找到键为 {k} 的消息。', { k }))
+      sentence: !list.length ? (a.whole && !a.skippedOffloaded ? say('No message has the key {k}.', '没有键为 {k} 的消息。', { k }) : say('No message with the key {k} was found.', '未找到键为 {k} 的消息。', { k }))
         : a.older || query.get('to') ? say('Messages with the key {k}.', '键为 {k} 的消息。', { k })
           : [say('{n} {m} in {t} {topics} {have} the key {k}.', '{t} 个主题中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), t: n(topics), topics: one(topics, 'topic', 'topics'), have: one(list.length, 'has', 'have'), k }),
             dead > 0 && say(' {n} {are}.', '其中 {n} 条是死信。', { n: b(n(dead)), are: one(dead, 'was dead-lettered', 'were dead-lettered') }),
             parked > 0 && say(' {n} {wait} your decision.', '有 {n} 条等待你来决定。', { n: b(n(parked)), wait: one(parked, 'needs', 'need') })],
-      more: a.whole ? L(`All topics ${where} were searched for an exact match.`, `已按完整的键查找${where}所有主题。`) : partialSearchNote(),
+      more: a.skippedOffloaded ? skippedOffloadedNote() : a.whole ? L(`All topics ${where} were searched for an exact match.`, `已按完整的键查找${where}所有主题。`) : partialSearchNote(),
     }),
     searchForm(query, ''),
     heldBackQueues(a),
