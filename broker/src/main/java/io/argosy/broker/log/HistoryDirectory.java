@@ -134,12 +134,17 @@ public final class HistoryDirectory {
      * @throws CorruptEntryException if this replica lacks the file or cannot read the part
      */
     public ByteBuffer read(HistoryFileName name, long position, int length) {
+        return read(name, position, ByteBuffer.allocate(length));
+    }
+
+    /** Like the other method, but fills the remaining part of a buffer without changing its position, and returns it. */
+    public ByteBuffer read(HistoryFileName name, long position, ByteBuffer target) {
         if (!names.contains(name)) {
             throw new CorruptEntryException("this replica has not downloaded history file " + name + " yet");
         }
         try (DiskFile file = disk.open(path.resolve(name.toString()), false)) {
-            readBytes.addAndGet(length);
-            return readFully(file, ByteBuffer.allocate(length), position);
+            readBytes.addAndGet(target.remaining());
+            return readFully(file, target, position);
         } catch (IOException e) {
             throw markCorrupt(name, e.toString());
         }

@@ -17,7 +17,6 @@ import java.util.zip.CRC32C;
 /** Copies this replica's history files to the backup. Thread-safe. */
 record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
 
-    /** Small buffers stay in the young generation of the heap. */
     private static final int PART_BYTES = 256 << 10;
 
     /** Returns a live or retired file; empty if it is staged, lost or dropped. Does not block. */
@@ -50,8 +49,7 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
     /** Uploads an offloaded file from the cache, and reads it back. */
     void offload(HistoryFileName name) throws IOException {
         HistoryDirectory cache = state.localHistory().directory().cache();
-        objects.uploadAndVerify(
-                name.toString(), partsOf(name, (position, length) -> cache.read(name, position, length)));
+        objects.uploadAndVerify(name.toString(), partsOf(name, (part, position) -> cache.read(name, position, part)));
     }
 
     /** Copies an offloaded file to this store under the newest key, through a temporary file. */
@@ -59,20 +57,20 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
         try (HistoryDirectory.Draft draft =
                 state.localHistory().directory().cache().newDraft()) {
             source.download(name, draft);
-            objects.uploadAndVerify(name.toString(), partsOf(name, (position, length) -> {
-                ByteBuffer part = ByteBuffer.allocate(length);
-                draft.read(part, position);
-                return part;
-            }));
+            objects.uploadAndVerify(name.toString(), partsOf(name, draft::read));
         }
     }
 
     private interface PartReader {
-        ByteBuffer read(int position, int length) throws IOException;
+        void read(ByteBuffer part, int position) throws IOException;
     }
 
-    /** Returns a list that reads a part whenever it is accessed, so that the file is never in memory as a whole. */
+    /**
+     * Returns a list that reads a part whenever it is accessed. All parts share one buffer, so each is valid only until the next access.
+     * An upload passes over the file several times, and new buffers would keep the garbage collector busy.
+     */
     private static List<ByteBuffer> partsOf(HistoryFileName name, PartReader reader) {
+        ByteBuffer buffer = ByteBuffer.allocate(Math.min(PART_BYTES, name.sizeBytes()));
         return new AbstractList<>() {
             @Override
             public int size() {
@@ -83,7 +81,9 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
             public ByteBuffer get(int index) {
                 int position = Objects.checkIndex(index, size()) * PART_BYTES;
                 try {
-                    return reader.read(position, Math.min(PART_BYTES, name.sizeBytes() - position));
+                    ByteBuffer part = buffer.slice(0, Math.min(PART_BYTES, name.sizeBytes() - position));
+                    reader.read(part, position);
+                    return part;
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -97,7 +97,7 @@ record HistoryUploader(ReplicatedState state, HistoryObjects objects) {
             throw new IOException("this replica has no intact copy of history file " + name + " yet");
         }
         HistoryDirectory directory = directoryOf(name);
-        List<ByteBuffer> parts = partsOf(name, (position, length) -> directory.read(name, position, length));
+        List<ByteBuffer> parts = partsOf(name, (part, position) -> directory.read(name, position, part));
         CRC32C checksum = new CRC32C();
         parts.forEach(checksum::update);
         if ((int) checksum.getValue() != name.checksum()) {
