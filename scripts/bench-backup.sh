@@ -10,7 +10,7 @@ Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--ti
                                [--backup-dir DIR] [--base-port PORT] [--replicas N] [--idle-poll]
 
 Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
-up to nine minutes on two idle cores. The script needs 20 GB of free disk space, and deletes its data afterwards.
+up to nine minutes on two idle cores. The script needs 30 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
                        latency    p99 of sends with and without the backup
@@ -18,12 +18,13 @@ up to nine minutes on two idle cores. The script needs 20 GB of free disk space,
                                   recovery point
                        replay     the rate and the memory of three replicas that replay a backup
                        promotion  the take-over by a standby after the primary was killed
+                       offload    the send rate while every byte is offloaded, and the time to add a replica
   --rate MB          load in MB/s (default 50)
-  --rounds N         rounds per part (default 40 for latency, 2 for replay and promotion; memory has one)
+  --rounds N         rounds per part (default 40 for latency, 8 for offload, 2 for replay and promotion; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-backup)
   --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)
-  --base-port PORT   first of the 80 ports that the servers use (default 24700)
+  --base-port PORT   first of the 90 ports that the servers use (default 24700)
   --replicas N       replicas in the latency part (default 3). With 1, the leader does not share the cores with its
                      followers, as in a cluster of several machines
   --idle-poll        keep idle cores spinning at the lowest priority, like the kernel option idle=poll. In a virtual
@@ -33,7 +34,7 @@ Exit codes: 1 if a send failed, the leader changed or the backup had a gap, 2 fo
 EOF
 }
 
-dir=$PWD/data/bench-backup backup_parent='' base_port=24700 parts=latency,memory,replay,promotion options=()
+dir=$PWD/data/bench-backup backup_parent='' base_port=24700 parts=latency,memory,replay,promotion,offload options=()
 idle_poll=''
 while [ $# -gt 0 ]; do
   case $1 in
@@ -51,8 +52,8 @@ while [ $# -gt 0 ]; do
 done
 for part in ${parts//,/ }; do
   case $part in
-    latency | memory | replay | promotion) ;;
-    *) reject "--parts takes latency, memory, replay and promotion, not '$part'" ;;
+    latency | memory | replay | promotion | offload) ;;
+    *) reject "--parts takes latency, memory, replay, promotion and offload, not '$part'" ;;
   esac
 done
 [ -z "$backup_parent" ] || [ -d "$backup_parent" ] || reject "--backup-dir: there is no directory $backup_parent"

@@ -20,7 +20,8 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
         LATENCY,
         MEMORY,
         REPLAY,
-        PROMOTION
+        PROMOTION,
+        OFFLOAD
     }
 
     @Mixin
@@ -39,8 +40,9 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         for (Part part : parts) {
             System.out.println("==> " + part.name().toLowerCase(Locale.ROOT));
+            var setup = new BackupBenchmarkCluster.Setup(options.directory(), backupDirectory, options.basePort());
             BackupBenchmark benchmark = new BackupBenchmark(
-                    new BackupBenchmarkCluster.Setup(options.directory(), backupDirectory, options.basePort()),
+                    setup,
                     options.megabytesPerSecondOr(50),
                     options.roundsOr(part == Part.LATENCY ? 40 : 2),
                     options.scaleFactor());
@@ -49,6 +51,7 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
                 case MEMORY -> benchmark.measureMemory();
                 case REPLAY -> benchmark.measureReplay();
                 case PROMOTION -> benchmark.measurePromotion();
+                case OFFLOAD -> new OffloadBenchmark(setup, options.scaleFactor()).measure(options.roundsOr(8));
             }
         }
         return 0;
