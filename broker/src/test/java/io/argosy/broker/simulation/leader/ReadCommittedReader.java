@@ -213,6 +213,13 @@ final class ReadCommittedReader extends ClientProcess {
                 })
                 .ifPresentOrElse(
                         result -> {
+                            // A fetch stream waits for a download on the same replica.
+                            if (result.download().isPresent() && number == requestCount) {
+                                var unused = result.download()
+                                        .get()
+                                        .thenRunAsync(() -> readBatches(session, from, number), session::execute);
+                                return;
+                            }
                             session.close();
                             if (result.error().isEmpty()) {
                                 onResponse(number, copies, result.nextOffset());
