@@ -27,7 +27,7 @@ final class RestoreConfigKeys {
             Optional.empty(),
             "Backup from which the empty replicas of this broker group are restored, with backup.keyFile and"
                     + " backup.s3.*. They serve no clients until `argosy backup promote`. Once the broker group runs,"
-                    + " the restore keys have no effect");
+                    + " the restore keys have no effect, except that a copy reads its offloaded messages from this backup");
     static final ConfigKey<Optional<Instant>> TO = ConfigKey.of(
             "restore.to",
             ConfigValueType.optional(new ConfigValueType<>(

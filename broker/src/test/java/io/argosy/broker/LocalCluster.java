@@ -318,6 +318,11 @@ final class LocalCluster implements AutoCloseable {
                         timing.tick(), Duration.ofMillis(150), timing.electionMin(), timing.electionMax());
     }
 
+    /** Advances the clock of connections and timers. */
+    void advanceMonotonicClock(Duration time) {
+        skippedNanos.addAndGet(time.toNanos());
+    }
+
     /** Advances the clock of messages, leases and transactions. */
     void advanceTime(Duration time) {
         brokers.values().forEach(broker -> broker.advanceTime(time));

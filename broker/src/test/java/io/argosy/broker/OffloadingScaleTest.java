@@ -64,15 +64,11 @@ final class OffloadingScaleTest {
 
             for (var reader : group.clients().readers(group.client, "billing").entrySet()) {
                 long downloadedBefore = group.leader().historyCache().downloadedBytes();
-                long startNanos = System.nanoTime();
+
                 assertThat(reader.getValue().call()).as(reader.getKey()).isEqualTo(group.sent);
                 double downloadRatio =
                         (double) (group.leader().historyCache().downloadedBytes() - downloadedBefore) / SENT_BYTES;
-                log.info(
-                        "replayed client={} seconds={} downloadRatio={}",
-                        reader.getKey(),
-                        (System.nanoTime() - startNanos) / 1e9,
-                        downloadRatio);
+                log.info("replayed client={} downloadRatio={}", reader.getKey(), downloadRatio);
                 assertThat(downloadRatio).as("downloads of %s", reader.getKey()).isLessThan(1.5);
                 assertThat(sizeOf(LocalCluster.dataDir(directory, 1).resolve(HistoryDirectory.CACHE_NAME))
                                 + group.cluster.broker(1).node().status().logBytes())

@@ -13,7 +13,6 @@ import static io.argosy.broker.ShareTestSession.rangesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -26,7 +25,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -200,8 +198,8 @@ final class ShareSessionsTest {
 
     @Test
     void connectionIsNotIdleDuringALongLock(@TempDir Path own) throws Exception {
-        var skippedNanos = new AtomicLong();
-        try (var single = LocalCluster.start(own, () -> System.nanoTime() + skippedNanos.get(), ProduceLimits.DEFAULT);
+
+        try (var single = LocalCluster.start(own, 1);
                 var idle = KafkaFetchTest.connect(single.broker(1))) {
             Broker broker = single.broker(1);
             idle.call(new ApiVersionsRequestData(), 0);
@@ -212,7 +210,7 @@ final class ShareSessionsTest {
             try (var busy = new ShareTestSession(broker, "workers", "a", jobs)) {
                 assertThat(busy.acquire(1)).containsExactly("0-0#1");
 
-                skippedNanos.addAndGet(Duration.ofMinutes(11).toNanos());
+                single.advanceMonotonicClock(Duration.ofMinutes(11));
 
                 assertThat(idle.isClosedByBroker()).isTrue();
                 assertThat(busy.acknowledge(0, 0, ACCEPT)).isEqualTo(Errors.NONE);

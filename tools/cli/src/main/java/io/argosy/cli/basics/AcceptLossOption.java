@@ -14,9 +14,9 @@ public final class AcceptLossOption {
             names = "--accept-loss",
             split = ",",
             paramLabel = "LOSS",
-            description =
-                    "Accept the loss that a failed check of the restore has named: newer-entries, newer-users,"
-                            + " user-secrets, oldest-messages, restore-times, damaged-messages or split-transactions. Can be repeated")
+            description = "Accept the loss that a failed check of the restore has named: newer-entries, newer-users,"
+                    + " user-secrets, oldest-messages, restore-times, damaged-messages, offloaded-messages or split-transactions."
+                    + " Can be repeated")
     private List<String> acceptedLossNames = new ArrayList<>();
 
     /** Returns the names of the accepted losses, or fails with a usage error if one is unknown. */
