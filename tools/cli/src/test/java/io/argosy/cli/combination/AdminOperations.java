@@ -136,7 +136,7 @@ final class AdminOperations {
     }
 
     /** Each round skips the pause between two compaction passes. */
-    private static void runRetentionUntil(Scenario scenario, String group, BooleanSupplier isDone) {
+    static void runRetentionUntil(Scenario scenario, String group, BooleanSupplier isDone) {
         await().until(() -> {
             scenario.site.advanceTime(Duration.ofSeconds(10));
             Instant now = scenario.site.clock().instant();

@@ -143,6 +143,12 @@ final class AdminReaders {
             FindMessagesRequest.Builder request,
             Predicate<Entry> matches) {
         List<Integer> queues = scenario.layout.partitionsOf(host);
+        if (scenario.offloads.hasFiles()) {
+            // A search covers offloaded files only with a time range.
+            request.setFromMillis(1)
+                    .setToMillis(
+                            scenario.site.clock().millis() + Duration.ofDays(1).toMillis());
+        }
         String search = request.setWithHeldBack(true)
                 .setLimit(random.nextInt(3, 30))
                 .toString()

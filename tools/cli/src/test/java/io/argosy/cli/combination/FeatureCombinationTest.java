@@ -258,6 +258,26 @@ class FeatureCombinationTest {
                         + " truncate, move to history, run a share consumer");
     }
 
+    @Test
+    void everyReaderMeetsOffloadedFilesWithEmptyCaches() throws Exception {
+        verifyScript(
+                Layout.ONE_BROKER_GROUP,
+                "send with Kafka, open a transaction, send with remoting, abort, retry a payment, dead-letter payments,"
+                        + " open a transaction, offload the log, evict offloaded files, commit, run a share consumer, truncate,"
+                        + " finish the payments, switch offloading off");
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @EnumSource(names = {"ONE_BROKER_GROUP", "REPLICATED_PARTICIPANT"})
+    void offloadedFilesSurviveFailoversARestoreAHandOverAndCompaction(Layout wanted) throws Exception {
+        verifyScript(
+                wanted,
+                "send with Kafka, send with gRPC, run a share consumer, import from RocketMQ, move to history, skip a pending retry,"
+                        + " offload the log, evict offloaded files, change the leader, cut for space, restore, send a large Kafka batch,"
+                        + " offload the log, hand over, compact, run a share consumer");
+    }
+
     private static void verifyScript(Layout wanted, String operations) throws Exception {
         var random = new SplittableRandom(1);
         verify(
@@ -310,11 +330,13 @@ class FeatureCombinationTest {
                 activity = step.operation.name();
                 applied.add(step);
                 scenario.beginStep();
+                scenario.offloads.evictIfStarted();
                 descriptions.add(
                         activity + " " + step.operation.action().apply(scenario, new SplittableRandom(step.seed)));
                 for (Reader reader : readers) {
                     try {
                         if (failures.stream().noneMatch(failure -> failure.source.equals(reader.name()))) {
+                            scenario.offloads.evictIfStarted();
                             reader.check()
                                     .verify(
                                             scenario,

@@ -86,8 +86,20 @@ record Operation(String name, int weight, Predicate<Scenario> isPossible, Action
             new Operation(
                     "move to history",
                     6,
-                    HAS_MESSAGES.and(scenario -> !scenario.payments.expiresWithin(Duration.ofDays(6))),
+                    HAS_MESSAGES.and(scenario ->
+                            !scenario.offloads.isOn() && !scenario.payments.expiresWithin(Duration.ofDays(6))),
                     AdminOperations::moveToHistory),
+            new Operation("offload the log", 6, HAS_MESSAGES, (scenario, random) -> scenario.offloads.offloadLog()),
+            new Operation(
+                    "evict offloaded files",
+                    60,
+                    scenario -> scenario.offloads.canStartEvicting(),
+                    (scenario, random) -> scenario.offloads.startEvicting()),
+            new Operation(
+                    "switch offloading off",
+                    6,
+                    scenario -> scenario.offloads.isOn(),
+                    (scenario, random) -> scenario.offloads.switchOff()),
             new Operation(
                     "retry a payment",
                     3,

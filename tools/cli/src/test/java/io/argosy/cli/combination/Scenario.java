@@ -60,6 +60,7 @@ final class Scenario implements AutoCloseable {
     final MigratedTopic migrated;
     final ScramUser scramUser;
     final ShareGroup shareGroup;
+    final Offloads offloads;
 
     KafkaClients journalClients;
     KafkaClients kafka;
@@ -90,6 +91,7 @@ final class Scenario implements AutoCloseable {
         this.migrated = new MigratedTopic(this);
         this.scramUser = new ScramUser(this);
         this.shareGroup = new ShareGroup(this);
+        this.offloads = new Offloads(this);
         connect();
         try {
             createTopics();
@@ -376,6 +378,9 @@ final class Scenario implements AutoCloseable {
             migrated.deleteTopic();
             scramUser.delete();
             shareGroup.deleteTopic();
+            if (offloads.isOn()) {
+                offloads.switchOff();
+            }
             if (isBackupEnabled()) {
                 var request = ChangeBackupRequest.newBuilder().setAction(ChangeBackupRequest.Action.DISABLE);
                 layout.brokerGroups.forEach(group -> admin(group, stub -> stub.changeBackup(request.build())));
