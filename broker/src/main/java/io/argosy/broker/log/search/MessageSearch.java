@@ -163,7 +163,9 @@ public final class MessageSearch {
         IndexedLogScanner search = newScanner();
         OffloadedScope scope = OffloadedScope.of(query, /* readsInSequence= */ false);
         SearchPageBuilder page = new SearchPageBuilder(query, scope);
-        long begin = earliestIndex(query.id());
+        long earliest = earliestIndex(query.id());
+        // A message that may be older than the log can be in a history file, and have a dead-letter copy in the log.
+        long begin = earliest <= firstIndex() ? LOG_START.logIndex() : earliest;
         SearchMatcher matcher = SearchMatcher.forMessageId(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
             Optional<SearchPosition> rest = visitMatches(

@@ -437,6 +437,15 @@ class MessageSearchTest {
     }
 
     @Test
+    void searchByIdFindsAMovedMessageAlthoughTheLogHasACopy() {
+        send("orders", 1, "k");
+        TrimFixture.moveAndTrimWholeLog(leader);
+        send("bills", 1, "k");
+
+        assertThat(search().find(queryById(id(1))).messages()).hasSize(2);
+    }
+
+    @Test
     void movedMessageIsExplainedUntilItIsDeleted() {
         send("orders", 1, "k");
         GroupQueueKey billing = startGroupProgressInQueue();
