@@ -208,7 +208,7 @@ public final class HistoryObjects {
      * one of these two ways, so its list is not read.
      *
      * @param heads all timelines that have not expired
-     * @param isInUse tests whether the writer's own state lists a file, which then stays whatever the checkpoints say
+     * @param isInUse tests whether the writer's own state lists a file, which then stays even if no checkpoint lists it
      * @param isWriter tests whether the caller may still delete. Its successor may regard another key as the newest
      */
     int deleteGarbage(List<JournalHead> heads, Predicate<String> isInUse, BooleanSupplier isWriter) throws IOException {

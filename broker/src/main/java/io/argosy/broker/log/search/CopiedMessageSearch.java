@@ -158,7 +158,7 @@ record CopiedMessageSearch(QueueIndex queues, TopicMessagePager reader, RuledOut
         }
 
         private boolean mightMatch(HistoryFile file) {
-            Optional<String> id = scope.historyId().filter(any -> file.isOffloaded());
+            Optional<String> id = file.isOffloaded() ? scope.historyId() : Optional.empty();
             if (id.isPresent() && ruledOut.contains(file.name(), id.get())) {
                 return false;
             }

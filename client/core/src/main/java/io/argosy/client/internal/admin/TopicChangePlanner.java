@@ -52,7 +52,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * itself. Otherwise one broker group could accept what another rejects, and that other broker group would then copy it.
      * An older broker checks only the reserve, or nothing.
      *
-     * @param audited whether the audit log records the request, as a repetition of one that was rejected
+     * @param audited whether the audit log records the request, as a retry of one that was rejected
      */
     public static AlterTopicRequest previewRequest(AlterTopicRequest change, boolean audited) {
         var check = AlterTopicRequest.newBuilder().setName(change.getName()).setCheckReserveOnly(true);
