@@ -39,34 +39,34 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- The version that this gRPC is built with. Code generated for protobuf 4 would not load in an application that
          uses argosy-client-plain with gRPC's protobuf. -->
     <protobuf.version>3.25.9</protobuf.version>
-    <rocketmq-proto.version>2.1.2</rocketmq-proto.version>
+    <rocketmq-proto.version>2.2.0</rocketmq-proto.version>
     <rocketmq-client.version>5.2.0</rocketmq-client.version>
-    <nimbus-jose.version>10.10</nimbus-jose.version>
-    <nimbus-oidc.version>11.39</nimbus-oidc.version>
+    <nimbus-jose.version>10.11.2</nimbus-jose.version>
+    <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
-    <zstd.version>1.6.0-1</zstd.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <assertj.version>3.27.7</assertj.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
-    <jackson.version>2.23.0</jackson.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <jackson.version>2.23.1</jackson.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <!-- That of this version of Boot. -->
-    <spring.version>7.1.0</spring.version>
-    <jackson3.version>3.3.0</jackson3.version>
+    <spring.version>7.1.1</spring.version>
+    <jackson3.version>3.3.1</jackson3.version>
     <junit.version>6.1.3</junit.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Of the JVM that runs tests. Most of them are over before the second compiler pays, and several such JVMs share two cores. -->
@@ -136,7 +136,7 @@
       <dependency>
         <groupId>org.apache.rocketmq</groupId>
         <artifactId>rocketmq-filter</artifactId>
-        <version>5.5.0</version>
+        <version>5.5.1</version>
         <exclusions>
           <exclusion>
             <groupId>*</groupId>
@@ -162,12 +162,12 @@
       <dependency>
         <groupId>at.yawk.lz4</groupId>
         <artifactId>lz4-java</artifactId>
-        <version>1.14.1</version>
+        <version>1.17.1</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
-        <version>1.8</version>
+        <version>1.9</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
@@ -238,17 +238,17 @@
       <dependency>
         <groupId>org.apache.httpcomponents.client5</groupId>
         <artifactId>httpclient5</artifactId>
-        <version>5.6.5</version>
+        <version>5.7</version>
       </dependency>
       <dependency>
         <groupId>org.apache.httpcomponents.core5</groupId>
         <artifactId>httpcore5</artifactId>
-        <version>5.4.4</version>
+        <version>5.5.1</version>
       </dependency>
       <dependency>
         <groupId>org.apache.httpcomponents.core5</groupId>
         <artifactId>httpcore5-h2</artifactId>
-        <version>5.4.4</version>
+        <version>5.5.1</version>
       </dependency>
       <dependency>
         <groupId>net.minidev</groupId>
@@ -264,7 +264,7 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>2.53.0</version>
+        <version>2.54.0</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -281,7 +281,7 @@
       <dependency>
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
-        <version>4.4.0</version>
+        <version>4.4.1</version>
       </dependency>
       <dependency>
         <groupId>io.opentelemetry</groupId>
@@ -446,17 +446,17 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.5.1</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <forkCount>${argosy.forks}</forkCount>
             <!-- Bytecode verification takes a tenth of a JVM's warm-up. The programs of PackedJarsIT keep it. -->
@@ -474,7 +474,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- One JVM, so that one cluster runs at a time. -->
             <forkCount>1</forkCount>
@@ -500,7 +500,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -519,7 +519,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <goals>
@@ -528,10 +528,10 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
               </rules>
@@ -544,7 +544,6 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <release>17</release>
           <parameters>true</parameters>
           <proc>none</proc>
           <showWarnings>true</showWarnings>

@@ -52,6 +52,7 @@
               <classpathScope>compile</classpathScope>
               <arguments>
                 <argument>-Dcom.google.protobuf.use_unsafe_pre22_gencode</argument>
+                <argument>--sun-misc-unsafe-memory-access=allow</argument>
                 <argument>-cp</argument>
                 <classpath/>
                 <argument>${project.basedir}/src/build/java/ClientPlaneDescriptors.java</argument>
@@ -65,10 +66,14 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protobuf.version}</protoc>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
           </sourceDirectories>
+          <!-- Not "provided": the .proto files in rocketmq-proto would hide the descriptors with Argosy's Java package. -->
+          <dependencyScopes>
+            <dependencyScope>compile</dependencyScope>
+          </dependencyScopes>
           <sourceDescriptorPaths>
             <sourceDescriptorPath>${project.build.directory}/client-plane.desc</sourceDescriptorPath>
           </sourceDescriptorPaths>
@@ -76,14 +81,14 @@
           <excludes>
             <exclude>google/**</exclude>
           </excludes>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
+          <plugins>
+            <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
               <version>${grpc.version}</version>
               <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
+            </plugin>
+          </plugins>
         </configuration>
         <executions>
           <execution>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Creates a JVM class archive next to the libraries of the servers and the CLI. With it, a server starts in half the time
-# and its first failover is faster. From Java 25 on, the archive also holds method profiles, which shorten the warm-up.
+# and its first failover is faster. The archive also holds method profiles, which shorten the warm-up.
 # The archive is optional: if it cannot be created or used, the JVM loads classes normally.
 # The training run is a cluster in one process, on free loopback ports and in a temporary directory.
 # Does nothing if the archive exists.
@@ -92,13 +92,12 @@ use_kafka() {
 
 # archive_classes BASE_PORT: archives the classes that the process has loaded at exit, after it has sent and received.
 archive_classes() {
-  local flags_for=archive replica
-  # Profiles are collected only if the optimizing compiler is enabled.
-  ! archive_has_profiles || flags_for=dev
+  local replica
   rm -rf "$work/data"
   : >"$work/log"
+  # Profiles are collected only if the optimizing compiler is enabled, as it is for "dev".
   # shellcheck disable=SC2046
-  "$java" $(jvm_flags "$flags_for") "$(new_class_archive "$work/classes.jsa")" \
+  "$java" $(jvm_flags dev) "$(new_class_archive "$work/classes.jsa")" \
     -cp "$install_dir/lib/*" io.argosy.cli.ArgosyMain dev --dir "$work/data" --base-port "$1" >"$work/log" 2>&1 &
   process=$!
   retry_for 90 is_ready_or_has_ended && is_ready || return 1
@@ -108,7 +107,7 @@ archive_classes() {
   for replica in 1 2 3; do
     use_kafka $(($1 + 10 * replica)) 2>>"$work/log" || echo "the class archive may lack the classes of the Kafka protocol" >&2
   done
-  ! archive_has_profiles || train "${client[@]}" >>"$work/log" 2>&1 || return 1
+  train "${client[@]}" >>"$work/log" 2>&1 || return 1
   kill "$process"
   retry_for 120 has_ended || return 1
   local code=0

@@ -12,7 +12,7 @@ run_build_tool() {
   local java sources=tools/build/src/main/java/io/argosy/build
   java=$(jdk_java)
   if is_outdated "target/build-tools/io/argosy/build/$1.class" "$sources"; then
-    "${java}c" -J-XX:TieredStopAtLevel=1 --release 17 -d target/build-tools "$sources"/[[:upper:]]*.java || return
+    "${java}c" -J-XX:TieredStopAtLevel=1 --release 25 -d target/build-tools "$sources"/[[:upper:]]*.java || return
   fi
   "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xms512m -cp target/build-tools "io.argosy.build.$1" "${@:2}"
 }

@@ -7,7 +7,7 @@ usage() {
   cat <<'END'
 Usage: scripts/docs-site.sh [--base PATH] [--check] [--serve]
 
-Builds the documentation site in target/docs-site/dist, and fails on a dead link. Needs Node.js 20+, npm and JDK 17+.
+Builds the documentation site in target/docs-site/dist, and fails on a dead link. Needs Node.js 26+, npm and JDK 25+.
 
   --base PATH   URL path under which the site is published, such as /argosy/ (default: /)
   --check       test search, diagrams and the phone layout in Chromium; set CHROMIUM if it is not on the PATH
@@ -38,7 +38,7 @@ done
 
 javadoc=${JAVA_HOME:+$JAVA_HOME/bin/}javadoc
 for tool in node npm "$javadoc"; do
-  command -v "$tool" >/dev/null || reject "$tool was not found; install Node.js 20+, npm and JDK 17+"
+  command -v "$tool" >/dev/null || reject "$tool was not found; install Node.js 26+, npm and JDK 25+"
 done
 [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 20 ] || reject "Node.js $(node -v) is too old; install version 20 or newer"
 if [ -n "$check" ]; then

@@ -1,10 +1,10 @@
 # Sourced by argosy and by scripts that start servers. Selects the JVM and its flags. Works in any POSIX shell.
 
-# Sets java, java_build ("17.0.15+6-Debian-1deb12u1") and java_major. Prints advice and returns 1 if there is no suitable JVM.
+# Sets java and java_build ("25.0.3+9-LTS"). Prints advice and returns 1 if there is no suitable JVM.
 find_java() {
   java=java
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/java" ]; then java=$JAVA_HOME/bin/java; fi
-  java=$(command -v "$java") || { echo "argosy needs Java 17 or newer: install it, or point JAVA_HOME to it" >&2; return 1; }
+  java=$(command -v "$java") || { echo "argosy needs Java 25 or newer: install it, or point JAVA_HOME to it" >&2; return 1; }
   # Read the JVM's release file, because running "java -version" takes as long as a short CLI command.
   java_build='' key='' value=''
   release=$(dirname -- "$(readlink -f -- "$java")")/../release
@@ -15,8 +15,8 @@ find_java() {
   fi
   [ -n "$java_build" ] || java_build=$("$java" -version 2>&1 | sed -n 's/.*Runtime.*(build \([^)]*\)).*/\1/p')
   java_major=${java_build%%[!0-9]*}
-  if [ "${java_major:-0}" -lt 17 ]; then
-    echo "argosy needs Java 17 or newer, and $java is Java ${java_build:-of an unknown version}; point JAVA_HOME to a newer one" >&2
+  if [ "${java_major:-0}" -lt 25 ]; then
+    echo "argosy needs Java 25 or newer, and $java is Java ${java_build:-of an unknown version}; point JAVA_HOME to a newer one" >&2
     return 1
   fi
 }
@@ -91,8 +91,6 @@ chosen_collector() {
 shenandoah_flags() {
   # The control thread would wake every millisecond. Most garbage is whole regions of messages, which need no evacuation.
   echo "-XX:+UseShenandoahGC -XX:+UnlockExperimentalVMOptions -XX:ShenandoahControlIntervalMin=10 -XX:ShenandoahImmediateThreshold=70"
-  # A broker unloads no classes. From Java 20 on, the same phase also frees compiled code, so it must stay.
-  [ "$java_major" -ge 20 ] || echo "-XX:-ClassUnloadingWithConcurrentMark"
 }
 
 # The exit code is no proof, because OpenJ9 ignores unknown -XX options.
@@ -148,11 +146,10 @@ jvm_flags() {
   esac
   # gRPC puts each certificate's key into an in-memory key store. Stretching that store's password would dominate a short command.
   echo "-Dkeystore.pkcs12.keyPbeIterationCount=1"
-  # Netty and protobuf use APIs that cause warnings from JDK 24 on, and that later JDKs will forbid.
-  [ "$java_major" -lt 24 ] || echo "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
+  # Netty and protobuf use APIs that cause warnings, and that later JDKs will forbid.
+  echo "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
   # An unusable class archive is harmless, so its warnings must not appear on standard output.
-  echo "-Xlog:cds=off -Xlog:cds+dynamic=off"
-  ! archive_has_profiles || echo "-Xlog:aot=off"
+  echo "-Xlog:cds=off -Xlog:cds+dynamic=off -Xlog:aot=off"
   # Java 25 and 26 store machine code in the archive and run it without checking the CPU (JDK-8388703), so an archive
   # from another machine can crash the JVM. Other versions, and early-access builds of 25, may not know the flag.
   case $java_build in
@@ -161,7 +158,7 @@ jvm_flags() {
   esac
 }
 
-# The operator's own archive options replace Argosy's class archive, because Java 25 does not start with both.
+# The operator's own archive options replace Argosy's class archive, because the JVM does not start with both.
 has_archive_option() {
   case "${JAVA_OPTS:-} ${ARGOSY_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" in
     *-Xshare* | *SharedArchiveFile* | *ArchiveClassesAtExit* | *-XX:AOT*) return 0 ;;
@@ -176,17 +173,13 @@ class_archive() {
   # In a source tree, a later build has replaced the archived classes.
   [ ! "$1/built" -nt "$1/classes.jsa" ] || return 0
   if [ -f "$1/classes.jsa" ] && grep -qF "(build $java_build)" "$1/classes.made-by" 2>/dev/null; then
-    if archive_has_profiles; then echo "-XX:AOTCache=$1/classes.jsa"; else echo "-XX:SharedArchiveFile=$1/classes.jsa"; fi
+    echo "-XX:AOTCache=$1/classes.jsa"
   fi
 }
 
-# new_class_archive FILE, after find_java: prints the flag that makes the JVM write an archive at exit.
-new_class_archive() {
-  if archive_has_profiles; then echo "-XX:AOTCacheOutput=$1"; else echo "-XX:ArchiveClassesAtExit=$1"; fi
-}
-
-# From Java 25 on, an archive also holds the profiles of hot methods, so they are compiled immediately.
-archive_has_profiles() { [ "$java_major" -ge 25 ]; }
+# new_class_archive FILE: prints the flag that makes the JVM write an archive at exit. The archive also holds the profiles
+# of hot methods, so they are compiled immediately.
+new_class_archive() { echo "-XX:AOTCacheOutput=$1"; }
 
 # Forces UTF-8, even if the locale has another encoding or is not installed. The JVM decodes arguments and file names in the
 # locale's encoding and loses other characters. Sets locale_charset to the encoding of the user's locale.

@@ -10,13 +10,13 @@ Usage: scripts/package.sh [--platforms LIST] [--image-base IMAGE] [--dependencie
        scripts/package.sh --maven
 
 Creates in target/packages, all with the version of pom.xml (scripts/release.sh builds a release version):
-  argosy-VERSION.tar.gz        runs from any directory, with Java 17 or newer
+  argosy-VERSION.tar.gz        runs from any directory, with Java 25 or newer
   argosy_VERSION.deb           includes systemd services
   argosy-VERSION-image.tar     for "docker load" or "podman load"; neither is needed to build it
   maven/                       a Maven repository with argosy-client, argosy-test and argosy-spring-boot-starter
 
   --platforms LIST    native libraries to include: linux-x64, linux-arm64, macos-arm64 (default: this machine's platform)
-  --image-base IMAGE  an image with Java 17 or newer, by name or as tar://FILE (default: none; the image then gets this
+  --image-base IMAGE  an image with Java 25 or newer, by name or as tar://FILE (default: none; the image then gets this
                       machine's Java and C library). An Alpine image must have the package libstdc++
   --dependencies      also list the dependencies of all modules in target/bom.json, in CycloneDX format
   --archive           only create the archive
@@ -260,7 +260,7 @@ assemble_image() {
     if "$jdk/bin/java" --list-modules | grep -q "^$module\(@\|$\)"; then modules=$modules,$module; fi
   done
   if command -v objcopy >/dev/null 2>&1; then strip=--strip-debug; fi
-  "$jdk/bin/jlink" --output "$root/opt/java" "$strip" --no-man-pages --no-header-files --compress=2 --add-modules "$modules"
+  "$jdk/bin/jlink" --output "$root/opt/java" "$strip" --no-man-pages --no-header-files --compress=zip-6 --add-modules "$modules"
   mkdir -p "$root/bin" "$root/usr/lib/locale" "$root/etc"
   copy_with_libraries "$root" "$(command -v readlink)" "$(command -v dirname)" "$(command -v sed)" "$(command -v grep)" \
     "$(readlink -f /bin/sh)" "$root/opt/java/lib/server/libjvm.so" "$root/opt/java/lib/libzip.so" "$out/native"/*

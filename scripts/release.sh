@@ -18,7 +18,7 @@ The build runs in a copy of the sources. It does not change the working tree, an
 Settings are environment variables; RELEASING.md describes them:
   ARGOSY_PROJECT_URL, ARGOSY_SCM_URL, ARGOSY_DEVELOPERS, ARGOSY_IMAGE_REPOSITORY, ARGOSY_IMAGE_BASE
 
-Needs Linux, JDK 17+, Maven 3.8+, git, jq, zip, unzip, dpkg-deb and helm.
+Needs Linux, JDK 25+, Maven 3.10+, git, jq, zip, unzip, dpkg-deb and helm.
 Exits with code 2 if a check before the build fails.
 TEXT
 }

@@ -115,7 +115,7 @@ setup_s3proxy() {
   rm -rf "$directory"
   mkdir -p "$directory"
   cd "$directory"
-  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact="$artifact" -DoutputDirectory=.
+  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy -Dartifact="$artifact" -DoutputDirectory=.
   mv s3proxy-*.jar s3proxy.jar
   echo "$artifact" >installed
 }
@@ -126,7 +126,7 @@ from_maven() {
   shift 2
   ! cmp -s "$pom" "$directory/installed" || return 0
   rm -rf "$directory"
-  mvn -B -q -f "$pom" "$@" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+  mvn -B -q -f "$pom" "$@" org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
     -DincludeScope=runtime -DoutputDirectory="$directory/lib"
   cp "$pom" "$directory/installed"
 }
@@ -170,14 +170,13 @@ setup_kafka_ecosystem() {
   }
 }
 
-# Apicurio Registry needs a newer Java than Argosy.
 setup_apicurio() {
   local artifact=io.apicurio:apicurio-registry-app:3.3.3:tar.gz:all directory=$tools/apicurio
   [ "$(cat "$directory/installed" 2>/dev/null)" != "$artifact" ] || return 0
   rm -rf "$directory"
-  create_conda_environment "$directory/jdk" 'openjdk>=21'
+  mkdir -p "$directory"
   cd "$directory"
-  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack -Dartifact="$artifact" -DoutputDirectory=. -DmarkersDirectory=.
+  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack -Dartifact="$artifact" -DoutputDirectory=. -DmarkersDirectory=.
   echo "$artifact" >installed
 }
 
@@ -188,7 +187,7 @@ setup_keycloak() {
   rm -rf "$directory"
   mkdir -p "$directory"
   cd "$directory"
-  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack -Dartifact="$artifact" -DoutputDirectory=. -DmarkersDirectory=.
+  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack -Dartifact="$artifact" -DoutputDirectory=. -DmarkersDirectory=.
   mv keycloak-*/ server
   JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1 sh server/bin/kc.sh build --db=dev-file
   echo "$artifact" >installed

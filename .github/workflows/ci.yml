@@ -18,24 +18,18 @@ jobs:
   verify:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        java: ['17', '21', '25']
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/test-host
-        with:
-          java: ${{ matrix.java }}
       - run: scripts/verify.sh --strict --no-setup
       - run: scripts/verify.sh --lint
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: test-logs-java-${{ matrix.java }}
+          name: test-logs
           overwrite: true
           path: |
             target/verify
@@ -54,7 +48,10 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: azure/setup-helm@v4
       - run: scripts/release.sh --dry-run

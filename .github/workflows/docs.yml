@@ -23,10 +23,10 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
       - uses: actions/setup-node@v6
         with:
-          node-version: '22'
+          node-version: '26'
       - run: scripts/docs-site.sh --check --base "$BASE"
         env:
           BASE: ${{ vars.ARGOSY_SITE_BASE || '/' }}

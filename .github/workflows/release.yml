@@ -52,7 +52,10 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: azure/setup-helm@v4
       - run: scripts/release.sh "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7

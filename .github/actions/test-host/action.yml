@@ -1,19 +1,20 @@
 name: Test host
 description: Installs the tools and grants the permissions without which tests are skipped.
 
-inputs:
-  java:
-    description: The Java version.
-    default: '17'
-
 runs:
   using: composite
   steps:
     - uses: actions/setup-java@v5
       with:
         distribution: temurin
-        java-version: ${{ inputs.java }}
+        java-version: '25'
         cache: maven
+    - uses: stCarolas/setup-maven@v5
+      with:
+        maven-version: 3.10.3
+    - uses: actions/setup-node@v6
+      with:
+        node-version: '26'
     # scripts/setup-tests.sh installs some tools with micromamba.
     - uses: mamba-org/setup-micromamba@v2
     - shell: bash

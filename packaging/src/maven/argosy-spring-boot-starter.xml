@@ -24,7 +24,7 @@
     <profile>
       <id>maven</id>
       <activation>
-        <jdk>[17,)</jdk>
+        <jdk>[25,)</jdk>
       </activation>
       <properties>
         <default-boot.version>@spring-boot.version@</default-boot.version>

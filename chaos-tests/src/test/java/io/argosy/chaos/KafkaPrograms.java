@@ -66,7 +66,7 @@ final class KafkaPrograms {
     static ProcessBuilder apicurioRegistry() {
         Path tool = installed("apicurio", "apicurio");
         return new ProcessBuilder(
-                tool + "/jdk/bin/java", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-jar", tool + "/quarkus-run.jar");
+                JAVA_PROGRAMS + "/java", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-jar", tool + "/quarkus-run.jar");
     }
 
     static ProcessBuilder python(String script) {

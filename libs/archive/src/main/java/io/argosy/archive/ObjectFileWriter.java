@@ -1,10 +1,10 @@
 package io.argosy.archive;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
@@ -51,8 +51,11 @@ final class ObjectFileWriter {
 
     private static FileChannel openDirect(Path file) throws IOException {
         try {
-            return FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
-        } catch (UnsupportedOperationException | NoClassDefFoundError e) {
+            // A reference in the source would cause a compiler warning that cannot be suppressed.
+            Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
+            OpenOption direct = (OpenOption) options.getField("DIRECT").get(null);
+            return FileChannel.open(file, StandardOpenOption.WRITE, direct);
+        } catch (UnsupportedOperationException | ReflectiveOperationException e) {
             throw new IOException("the file system or the Java runtime has no direct I/O", e);
         }
     }

@@ -1,6 +1,5 @@
 package io.argosy.raft.storage;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.nio.file.OpenOption;
 import java.util.Optional;
 
@@ -13,9 +12,11 @@ final class DirectIo {
     private DirectIo() {}
 
     private static Optional<OpenOption> option() {
+        // A reference in the source would cause a compiler warning that cannot be suppressed.
         try {
-            return Optional.of(ExtendedOpenOption.DIRECT);
-        } catch (NoClassDefFoundError e) {
+            Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
+            return Optional.of((OpenOption) options.getField("DIRECT").get(null));
+        } catch (ReflectiveOperationException e) {
             return Optional.empty();
         }
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import io.argosy.raft.storage.Disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +30,7 @@ class FileSystemDiskTest {
         new SplittableRandom(1).nextBytes(content);
         Path file = directory.resolve("file");
         try (FileChannel channel = FileChannel.open(
-                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT)) {
+                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, DirectIo.OPTION.orElseThrow())) {
             channel.write(DirectIoFileReader.buffers(content.length)
                     .get()
                     .limit(content.length)

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 final class IncrementalCompiler {
 
     /** The options of pom.xml. */
-    private static final String OPTIONS = "--release 17 -g -parameters -proc:none -encoding UTF-8 -Xpkginfo:always"
+    private static final String OPTIONS = "--release 25 -g -parameters -proc:none -encoding UTF-8 -Xpkginfo:always"
             + " -XDstringConcat=inline -Werror -Xlint:all,-processing,-options,-classfile,-serial,-path";
 
     private static final Pattern SUPERTYPES = Pattern.compile("\\b(?:class|interface|enum|record) \\w+([^{;]*)\\{");

@@ -76,19 +76,11 @@ final class JvmFlagsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "17.0.15+6-Debian-1deb12u1, false",
-        "21.0.7+6-LTS, false",
-        "25-ea+15-1670, false",
-        "25+36-3489, true",
-        "25.0.3+9-LTS, true",
-        "26.0.1+8, true",
-        "27+30, false"
-    })
+    @CsvSource({"25-ea+15-1670, false", "25+36-3489, true", "25.0.3+9-LTS, true", "26.0.1+8, true", "27+30, false"})
     void aotAdapterCachingIsDisabledOnlyOnJvmsWithoutACpuCompatibilityCheck(String build, boolean disabled)
             throws Exception {
         for (String command : new String[] {"broker", "produce"}) {
-            String script = ". ../../scripts/jvm.sh; java_build=$1 java_major=${1%%[!0-9]*}; jvm_flags $2";
+            String script = ". ../../scripts/jvm.sh; java_build=$1; jvm_flags $2";
             Process shell = new ProcessBuilder("sh", "-c", script, "sh", build, command)
                     .redirectErrorStream(true)
                     .start();

@@ -60,7 +60,8 @@ public record ChangeBackup(Action action, Optional<Duration> restoreWindow, bool
                         + "; it is restorable once 'argosy backup status' shows archiving";
             case HAND_OVER -> "stopped serving clients in " + names;
             case CANCEL_HAND_OVER -> "serving clients in " + names + "; no hand-over is in progress";
-            case OFFLOAD_ON, OFFLOAD_OFF, UNSPECIFIED, UNRECOGNIZED -> throw new IllegalStateException("the broker accepted " + action);
+            case OFFLOAD_ON, OFFLOAD_OFF, UNSPECIFIED, UNRECOGNIZED ->
+                throw new IllegalStateException("the broker accepted " + action);
         };
     }
 
